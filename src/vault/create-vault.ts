@@ -17,6 +17,7 @@ import { MountTable } from './mounts/mount-table.ts';
 import { OperationPaths } from './mounts/operation-paths.ts';
 import { withoutWritesToLeaving } from './namespaces/moved-namespaces.ts';
 import { NamespaceDeletion } from './namespaces/namespace-deletion.ts';
+import { mountsForPolicies } from './namespaces/namespace-in-path.ts';
 import { NamespaceRegistry } from './namespaces/namespace-registry.ts';
 import type { Delivery } from './plugin/hooks/outlet.ts';
 import type { Operation } from './plugin/operations/define-operation.ts';
@@ -107,7 +108,7 @@ function createState(options: VaultOptions, late: LateParts) {
     deletedItems,
     barrier: () => records.barrier(),
     runner: new TransactionRunner(storage, (tx, signal) => backend.commit(tx, signal)),
-    acls: new AclSource(records),
+    acls: new AclSource(records, mountsForPolicies({ namespaces, mounts })),
     identities: new IdentitySource(records),
     freshness: new FreshnessRules(base),
   };

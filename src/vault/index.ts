@@ -202,6 +202,7 @@ export {
 export { messageJson, messageOfJson, requestText } from './plugin/messages/message-json.ts';
 export { pageOfItems } from './plugin/messages/page-of-items.ts';
 export { absentPolicies, isAboutAbsentPolicy } from './plugin/operations/absent-policies.ts';
+export { requireUnchanged } from './plugin/operations/as-approved.ts';
 export type {
   CallContext,
   ProcedureContext,
@@ -311,6 +312,7 @@ export {
   testPolicy,
   testsInPolicy,
 } from './policy/index.ts';
+export { amongMounts, deniesMoreThanInVault, type FindMount } from './policy/meant-denials.ts';
 export type { Capability, PolicyRule } from './policy/policy-rule.ts';
 export { lostRules, NOTHING_MOUNTED } from './policy-store/lost-rules.ts';
 export { scopeOfMounts } from './policy-store/policy-scope.ts';
@@ -392,6 +394,7 @@ export { permissionDenied, TOKEN_KEY_LOCATION } from './tokens/authenticator.ts'
 export { checkNetworks, isWithin } from './tokens/bound-addresses.ts';
 export { CallerRights } from './tokens/caller-rights.ts';
 export { knownName } from './tokens/known-name.ts';
+export { type LoginUser, leaveUserTokens, USER_KIND } from './tokens/login-users.ts';
 export { withoutApproval } from './tokens/policy-refusal.ts';
 export { scanBelow } from './tokens/scan-below.ts';
 export { IMPORTED_LOGIN, importedToken, type TokenName } from './tokens/token-importer.ts';

@@ -49,7 +49,7 @@ export async function checkExpectations(
     const policies = new Map(expectation.as.map((name) => [name, textOf(name)]));
     for (const { path, capability, sudo } of await permissionsOf(expectation)) {
       const request = testedRequest(what, path, expectation.with, mounts);
-      const verdict = testPolicy(policies, path, capability, { sudo, ...request });
+      const verdict = testPolicy(policies, path, capability, { sudo, mounts, ...request });
       if (verdict.allowed === expectation.isAllowed) continue;
       misses.push({ expectation, verdict, path, capability });
       break;

@@ -16,6 +16,7 @@ import { namespaceOperations } from '../namespaces/namespace-operations.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import { operationTable } from '../plugin/operations/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import type { AclSource } from '../policy-store/acl-source.ts';
 import { policyPlugin } from '../policy-store/policy-operations.ts';
 import { tenantPlugin } from '../tenants/tenant-plugin.ts';
 import { knownName } from '../tokens/known-name.ts';
@@ -57,6 +58,7 @@ export interface OwnParts {
   readonly deleted: DeletedDeps;
   readonly history: HistoryDeps;
   readonly backend: VaultBackend;
+  readonly acls: AclSource;
   readonly consents: Consents;
   readonly deletion: NamespaceDeletion;
   readonly namespacesBelowMax?: number;
@@ -133,7 +135,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     consentPlugin(parts.consents),
     wrappingPlugin(parts.wrapping, parts.approvals),
     approvalPlugin(parts.approvals),
-    identityPlugin(parts.deleted.storage),
+    identityPlugin(parts.deleted.storage, parts.acls),
     aiAgentPlugin(),
     oauthPlugin(parts.signedTokens),
     factorPlugin({ ...parts.factors, operations: () => parts.approvals.operations() }),
@@ -167,6 +169,7 @@ export function declaredPlugins(others: readonly Plugin[]): readonly Plugin[] {
     consistency: idle,
     backend: idle,
     deletion: idle,
+    acls: idle,
     consents: idle,
     seal: idle,
     cluster: idle,

@@ -29,6 +29,7 @@ import {
   type GroupAlias,
   type GroupRecord,
   identityKind,
+  isBlocked,
   isOfAlias,
   type MergedEntity,
 } from '../identity/identity-records.ts';
@@ -87,12 +88,10 @@ export const entityRule: RestoreRule = {
   },
 };
 
-function isRestricted(
-  c: MountState,
-  { id, disabled, agent, policies, groups }: EntityRecord,
-): boolean {
+function isRestricted(c: MountState, entity: EntityRecord): boolean {
+  const { id, agent, policies, groups } = entity;
   return (
-    disabled ||
+    isBlocked(entity) ||
     agent !== undefined ||
     policies.some((policy) => isDenying(c, policy)) ||
     groups.some(({ group }) => isRestricting(c, group)) ||

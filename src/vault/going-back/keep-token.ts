@@ -16,6 +16,7 @@ import {
 } from '../identity/entities.ts';
 import { IdentitySource } from '../identity/identity-source.ts';
 import { MountTable } from '../mounts/mount-table.ts';
+import { mountsForPolicies } from '../namespaces/namespace-in-path.ts';
 import { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import { rulesOf } from '../plugin/records/in-restore.ts';
 import { type Grant, policiesIn, recordIn } from '../plugin/records/restore-rules.ts';
@@ -39,6 +40,8 @@ export type KeptToken =
   | { readonly key: Uint8Array; readonly whyNot?: undefined }
   | { readonly key?: undefined; readonly whyNot: string };
 
+const NEWER_USER = { whyNot: 'its user or role is newer than the snapshot' };
+
 /** Call it after all revocations are carried. */
 export async function keepToken(
   { goingBack, clock }: { readonly goingBack: GoingBack; readonly clock: Clock },
@@ -58,7 +61,9 @@ export async function keepToken(
   const identities = new IdentitySource(records);
   const root = namespaces.resolve('');
   const life = new TokenLife(records, namespaces, mounts, identities, clock);
-  if (life.faultOf(token, clock.wallMs()) !== undefined)
+  const fault = life.faultOf(token, clock.wallMs());
+  if (fault === 'user-deleted') return NEWER_USER;
+  if (fault !== undefined)
     return {
       whyNot: 'it has expired, or its auth method or parent token is newer than the snapshot',
     };
@@ -72,8 +77,9 @@ export async function keepToken(
     const policies = mount
       ? await policiesOfNextLogin(goingBack, token, mount, { source, target })
       : token.policies;
-    if (policies === undefined) return { whyNot: 'its user or role is newer than the snapshot' };
-    if (!mayTakeBack(new AclSource(records).aclOf(root, policies, identity, token)))
+    if (policies === undefined) return NEWER_USER;
+    const acls = new AclSource(records, mountsForPolicies({ namespaces, mounts }));
+    if (!mayTakeBack(acls.aclOf(root, policies, identity, token)))
       return { whyNot: 'the policy or group that lets you restore is newer than the snapshot' };
     addToken(target, location, { ...token, policies });
     const area = systemArea(ROOT_NAMESPACE, systemKind.token);

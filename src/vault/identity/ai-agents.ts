@@ -64,7 +64,7 @@ export function putAiAgent(
   storage.put(names, [foldedName(agent.displayName)], found);
 }
 
-/** Deletes the registration of an agent. Its entity remains, without a ceiling and without its present tokens. */
+/** Deletes the registration of an agent. Its entity remains, but is stopped, and loses its present tokens for good. */
 export function dropAiAgent(
   storage: StorageTransaction,
   namespace: Uuid,
@@ -73,7 +73,12 @@ export function dropAiAgent(
 ): void {
   const { agent, ...rest } = entity;
   dropAiAgentIndex(storage, namespace, agent);
-  putEntity(storage, namespace, { ...rest, agentUntilMs: nowMs }, entity);
+  putEntity(
+    storage,
+    namespace,
+    { ...rest, agentUntilMs: nowMs, releasedFromMs: undefined },
+    entity,
+  );
 }
 
 export function dropAiAgentIndex(

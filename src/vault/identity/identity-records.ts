@@ -138,12 +138,24 @@ export interface EntityRecord {
   readonly agent?: AiAgentRecord;
   /** When the entity was last unregistered as an agent. Its older tokens are refused: their ceiling is gone. */
   readonly agentUntilMs?: number;
+  /** The `agentUntilMs` after which the entity was released. A later deletion stops it again, in any release. */
+  readonly releasedFromMs?: number | undefined;
   /** Whether it came from the snapshot of another vault. */
   readonly isImported?: boolean;
   /** An administrator has written the entity or its alias. Absent in older records. */
   readonly isManaged?: true;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
+}
+
+/** Whether an agent's registration was deleted, and the entity was neither registered again nor released. */
+export function isStoppedAgent({ agent, agentUntilMs, releasedFromMs }: EntityRecord): boolean {
+  return agentUntilMs !== undefined && agent === undefined && releasedFromMs !== agentUntilMs;
+}
+
+/** Whether an entity's logins and tokens are refused. */
+export function isBlocked(entity: EntityRecord): boolean {
+  return entity.disabled || isStoppedAgent(entity);
 }
 
 /** An agent's registration. It is part of the entity, so it needs no further lookup, and both end together. */

@@ -4,7 +4,7 @@ import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord } from '../records/record-areas.ts';
 import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import type { EntityRecord, GroupRecord, MergedEntity } from './identity-records.ts';
-import { identityArea, identityKind } from './identity-records.ts';
+import { identityArea, identityKind, isBlocked } from './identity-records.ts';
 import { groupsAbove, guestIdentityOf, identityOf } from './known-identity.ts';
 import {
   decodeOuterIndex,
@@ -37,11 +37,11 @@ export class IdentitySource {
     this.#records = records;
   }
 
-  /** The identity of an entity; undefined if it is disabled or deleted, so that its tokens stop working. */
+  /** The identity of an entity; undefined if it is blocked or deleted, so that its tokens stop working. */
   find(namespace: NamespaceRef, id: string): KnownIdentity | undefined {
     const kinds = this.#kindsOf(namespace);
     const record = this.#entityOf(kinds, id);
-    if (record === undefined || record.disabled) return undefined;
+    if (record === undefined || isBlocked(record)) return undefined;
     this.#refresh();
     let known = this.#known.get(record);
     if (known === undefined) {

@@ -1,7 +1,13 @@
 export { entityIdOfAlias, entityIdOfName, putEntity, readEntity } from './entities.ts';
 export { readRules } from './factors/factor-records.ts';
 export { readGroup } from './groups.ts';
-export { type EntityRecord, identityArea, identityKind, TOKEN_MOUNT } from './identity-records.ts';
+export {
+  type EntityRecord,
+  identityArea,
+  identityKind,
+  isBlocked,
+  TOKEN_MOUNT,
+} from './identity-records.ts';
 export { IdentitySource } from './identity-source.ts';
 export { groupsAbove, identityOf } from './known-identity.ts';
 export { foldedName } from './names.ts';

@@ -16,7 +16,12 @@ import {
   readEntity,
 } from './entities.ts';
 import { groupIdOfAlias, readGroup, withMemberships } from './groups.ts';
-import { type AliasMount, type AliasRecord, type EntityRecord } from './identity-records.ts';
+import {
+  type AliasMount,
+  type AliasRecord,
+  type EntityRecord,
+  isStoppedAgent,
+} from './identity-records.ts';
 import { GROUPS_OF_ONE_MAX, identityOf } from './known-identity.ts';
 import { groupAliasKey } from './names.ts';
 
@@ -50,6 +55,10 @@ export function entityOfLogin(
   const id = entityIdOfAlias(storage, namespace, mount, alias.name);
   const known = id === undefined ? undefined : readEntity(storage, namespace, id);
   if (known?.disabled === true) throw wrongCredentials(`Its entity ${known.id} is disabled`);
+  if (known !== undefined && isStoppedAgent(known))
+    throw wrongCredentials(
+      `Its entity ${known.id} is a stopped AI agent: register it again, or release it at agent-registry/release`,
+    );
   const before = known ?? newEntity(storage, scope, alias);
   const own = aliasAt(before, mount, alias.name);
   // Older aliases lack a case-insensitive key, so it is added here.

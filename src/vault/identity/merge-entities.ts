@@ -11,6 +11,7 @@ import {
   identityArea,
   identityKind,
   isOfAlias,
+  isStoppedAgent,
   type MergedEntity,
 } from './identity-records.ts';
 
@@ -24,8 +25,8 @@ interface Merge {
 }
 
 /**
- * Merges several entities into one. Their ids, tokens, aliases and groups then lead to the remaining entity. Their
- * policies are dropped.
+ * Merges several entities into one. Their ids, tokens, aliases, groups and policies then belong to the remaining
+ * entity. All policies come along, because one that only allows can still hide a wider rule.
  * @throws StrongroomError `request.invalid` if two of them have aliases at one auth method and the request doesn't say
  *   which one to retain, if only some of them are disabled, or if an agent would lose its registration.
  */
@@ -34,16 +35,18 @@ export function mergeEntities(
   namespace: Uuid,
   merge: Merge,
   nowMs: number,
-): void {
+): EntityRecord {
   const { into, others } = merge;
   if (others.some(({ disabled }) => disabled !== into.disabled))
     throw refused(
       'one is disabled and another is not, so a merge would restore or remove access; disable or enable all of them first',
     );
+  if (others.some((other) => isStoppedAgent(other) !== isStoppedAgent(into)))
+    throw refused('one is a stopped AI agent and another is not; release it first');
   const agent = others.find((candidate) => candidate.agent !== undefined)?.agent;
   if (agent !== undefined)
     throw refused(
-      `its ceiling would no longer limit the AI agent "${agent.displayName}"; delete its registration first, or merge the others into it`,
+      `its ceiling would no longer limit the AI agent "${agent.displayName}"; delete its registration and release it first, or merge the others into it`,
     );
   const gone = goneAliases(merge);
   for (const alias of gone) dropAliasIndex(storage, namespace, alias);
@@ -52,9 +55,11 @@ export function mergeEntities(
   const groupsOf = ({ aliases, groups }: EntityRecord) =>
     groups.filter((group) => isOfAlias(staying(aliases), group));
   const agentUntilMs = Math.max(...[into, ...others].map((entity) => entity.agentUntilMs ?? 0));
+  const releasedFromMs = isStoppedAgent(into) ? undefined : agentUntilMs;
   let merged: EntityRecord = {
     ...withMemberships(storage, namespace, into, groupsOf(into)),
-    ...(agentUntilMs === 0 ? {} : { agentUntilMs }),
+    ...(agentUntilMs === 0 ? {} : { agentUntilMs, releasedFromMs }),
+    policies: [...new Set([into, ...others].flatMap(({ policies }) => policies))].sort(),
     aliases: staying(into.aliases),
   };
   for (const other of others) {
@@ -81,6 +86,7 @@ export function mergeEntities(
   if (merged.mergedIds.length > MERGED_MAX)
     throw refused(`over ${MERGED_MAX} entities would be merged into one`);
   putEntity(storage, namespace, { ...merged, updatedAtMs: nowMs }, into);
+  return merged;
 }
 
 /** For each two aliases at one auth method, the one to delete. @throws StrongroomError `request.invalid` */

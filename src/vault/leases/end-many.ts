@@ -3,8 +3,8 @@ import { StrongroomError } from '../../lib/index.ts';
 import type { LeaseContext } from '../plugin/hooks/lease-kind.ts';
 import { isHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
-import { issuerId } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import type { TokenRecord } from '../records/token-record.ts';
 import { DAMAGED } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
@@ -25,6 +25,7 @@ const FAILURES_MAX = 64;
 const ENDED_AT_ONCE = 8;
 
 type Context = Omit<LeaseContext, 'mount'>;
+export type TokenFilter = (record: TokenRecord, storage: StorageTransaction) => boolean;
 
 /** The leases that haven't ended yet. */
 interface Left {
@@ -45,15 +46,15 @@ export async function markAll(
   c: Context,
   storage: StorageAccess,
   { area, folder, mount, loginName }: LeaseRange,
-  /** Restricts this to tokens of one auth method, by its `issuerId`. */
-  issuer?: string,
+  /** Restricts this to some of the tokens. */
+  isMeant?: TokenFilter,
 ): Promise<number> {
   let lost = 0;
   for await (const paths of pages(storage, { area, folder }, isLive)) {
     lost += await c.transact((tx) => {
       let found = 0;
       for (const path of paths) {
-        if (mount === undefined) revokeToken(tx, area.namespace, path, { issuer, loginName });
+        if (mount === undefined) revokeToken(tx, area.namespace, path, { isMeant, loginName });
         else if (!markOne(tx, { mount, path })) found++;
       }
       return found;
@@ -208,7 +209,7 @@ function revokeToken(
   storage: StorageTransaction,
   namespace: Uuid,
   path: readonly string[],
-  only: { readonly issuer: string | undefined; readonly loginName: string | undefined },
+  only: { readonly isMeant: TokenFilter | undefined; readonly loginName: string | undefined },
 ): void {
   if (only.loginName !== undefined && !isOfLogin(storage, namespace, path, only.loginName)) return;
   const hash = path.at(-1)?.slice(1) ?? '';
@@ -220,7 +221,6 @@ function revokeToken(
   // A token with an unreadable record ended without removing this entry.
   if (record === undefined) storage.delete(systemArea(namespace, systemKind.tokenAtPath), path);
   if (record === undefined || record.revoked !== undefined) return;
-  const issuer = record.issuer && issuerId(record.issuer.mount, record.issuer.incarnation);
-  if (only.issuer !== undefined && issuer !== only.issuer) return;
+  if (only.isMeant?.(record, storage) === false) return;
   putToken(storage, namespace, hash, { ...record, revoked: 'with-children' });
 }

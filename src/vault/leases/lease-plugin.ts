@@ -1,12 +1,14 @@
 import type { Timer } from '../../lib/index.ts';
 import type { LeftTokens } from '../mounts/unmount.ts';
-import type { DutyContext } from '../plugin/hooks/duty-context.ts';
+import type { DutyContext, EndedContext } from '../plugin/hooks/duty-context.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { Duty, Plugin } from '../plugin/plugin.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
+import { issuerId } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { overdueIn } from '../records/stored-folders.ts';
-import { markAll, notEnded } from './end-many.ts';
+import { isOfDeletedUser, storedUsers } from '../tokens/login-users.ts';
+import { markAll, notEnded, type TokenFilter } from './end-many.ts';
 import type { LeaseDeps } from './lease-deps.ts';
 import { leaseRule, leftMountRule } from './lease-in-restore.ts';
 import * as messages from './lease-messages.ts';
@@ -89,16 +91,23 @@ async function recheck(
   });
 }
 
-/** Ends the tokens of an auth method that is no longer mounted at their path, with all that belongs to them. */
+/** Revokes the tokens of deleted users, or of an auth method that has left their path, with all that belongs to them. */
 async function endLeftTokens(
   { storage, wake }: LeaseDeps,
-  c: DutyContext,
+  c: EndedContext,
   uuid: string,
-  { path }: LeftTokens,
+  { path, ofDeletedUsersIn: mount }: LeftTokens,
 ): Promise<void> {
   const area = systemArea(c.namespace, systemKind.tokenAtPath);
-  await markAll(c, storage, { area, folder: path.split('/'), mount: undefined }, uuid);
-  await c.transact((tx) => tx.delete(systemArea(c.namespace, systemKind.leftTokens), [uuid]));
+  const isMeant: TokenFilter = (record, tx) => {
+    const { issuer } = record;
+    if (issuer === undefined) return false;
+    if (mount === undefined) return issuerId(issuer.mount, issuer.incarnation) === uuid;
+    return issuer.mount === mount && isOfDeletedUser(record, storedUsers(tx, c.namespace, mount));
+  };
+  await markAll(c, storage, { area, folder: path.split('/'), mount: undefined }, isMeant);
+  // If another user was deleted meanwhile, the note stays.
+  await c.settle((tx) => tx.delete(systemArea(c.namespace, systemKind.leftTokens), [uuid]));
   wake();
 }
 

@@ -59,6 +59,8 @@ export const LEFT_WARNING =
 /** A note that the tokens of an auth method must end. */
 export interface LeftTokens {
   readonly path: string;
+  /** The id of a mount that is still there, if only the tokens of its deleted users are meant. */
+  readonly ofDeletedUsersIn?: string;
 }
 
 export interface Unmounting {

@@ -1,7 +1,9 @@
 import type { Vault } from '../contract/vault.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
+import type { FindMount } from '../policy/meant-denials.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { isReserved } from '../storage/paths.ts';
+import { unlessUnreadable } from '../storage/unreadable.ts';
 import type { NamespaceRegistry } from './namespace-registry.ts';
 
 /**
@@ -31,6 +33,23 @@ export function resolvePath(
     }
     [namespace, path] = [inner.path, path.slice(end + 1)];
   }
+}
+
+/** Finds mounts by the paths in a namespace's policies. An unreadable one serves nothing, so it counts as absent. */
+export function mountsForPolicies(
+  deps: Parameters<typeof resolvePath>[0],
+): (namespace: NamespaceRef) => FindMount {
+  return (namespace) => (whole) => {
+    const found = unlessUnreadable(
+      () => resolvePath(deps, namespace.path, whole),
+      'request.invalid',
+    );
+    if (found === undefined) return undefined;
+    const { path, mounted } = found;
+    const above = whole.slice(0, whole.length - path.length);
+    if (mounted !== undefined) return { mount: above + mounted.mount, type: mounted.type };
+    return above === '' ? undefined : { mount: above.slice(0, -1) };
+  };
 }
 
 /** The namespace with this name directly inside another. */

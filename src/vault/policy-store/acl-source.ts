@@ -12,6 +12,7 @@ import { BoundedAcl } from '../policy/bounded-acl.ts';
 import { type CompiledPolicy, compilePolicy } from '../policy/compile-policy.ts';
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { fillTemplatesInSteps } from '../policy/fill-templates.ts';
+import { type FindMount, withMeantDenials } from '../policy/meant-denials.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
 import { isAccessorOf } from '../records/mount-record.ts';
@@ -34,6 +35,7 @@ const PAUSES_MAX = 8;
 
 /** The rules of a policy, or its record if the text has to be parsed. It stays the same object until the policy changes. */
 type CachedPolicy = readonly PolicyRule[] | PolicyRecord;
+type MountsOf = (namespace: NamespaceRef) => FindMount;
 type Edit = (name: string, rules: readonly PolicyRule[]) => readonly PolicyRule[];
 
 /** The hash of each policy's stored record, and the release whose meaning it has. */
@@ -42,6 +44,8 @@ const fingerprints = new WeakMap<CachedPolicy, string>();
 interface Compiled {
   readonly policy: CompiledPolicy;
   readonly uses: PolicyUses;
+  /** For a policy with denials, whose meaning depends on the mounts: their version. */
+  readonly mountsVersion: number | undefined;
 }
 
 interface PolicySet {
@@ -79,6 +83,7 @@ interface Prepared {
 /** Prepares the rules of a token's policies for lookup, and caches them by the names of the policies. */
 export class AclSource {
   readonly #records: RecordCache;
+  readonly #mountsOf: MountsOf;
   readonly #edit: Edit | undefined;
   readonly #sets = new Map<string, PolicySet>();
   /** Prepared rules by the identity of a token's list of policy names, so that no text key is built. */
@@ -87,23 +92,37 @@ export class AclSource {
   /** The sets that are being built in slices. Other requests with the same policies wait for that. */
   readonly #building = new Map<string, Promise<unknown>>();
   #generation = -1;
+  /** The version of the mounts, if a cached set depends on them. */
+  #mountsUsed: number | undefined;
   #restarts = 0;
   /** Records which rules have allowed requests. */
   readonly uses = new RuleUses();
 
-  constructor(records: RecordCache, edit?: Edit) {
+  constructor(records: RecordCache, mountsOf: MountsOf, edit?: Edit) {
+    this.#mountsOf = mountsOf;
     this.#records = records;
     this.#edit = edit;
   }
 
   /** While this number stays the same, so do tokens, identities and policies, and prepared rules stay cached. */
   get version(): number {
+    if (!this.#hasMounts(this.#mountsUsed)) this.#restart();
     return this.#records.drops + this.#restarts;
+  }
+
+  get #mountsVersion(): number {
+    return (
+      this.#records.changesOf(systemKind.mount) + this.#records.changesOf(systemKind.namespace)
+    );
+  }
+
+  #hasMounts(version: number | undefined): boolean {
+    return version === undefined || version === this.#mountsVersion;
   }
 
   /** Returns a source in which policies have other rules, to see what a change would do. Don't use it for requests. */
   edited(edit: Edit): AclSource {
-    return new AclSource(this.#records, edit);
+    return new AclSource(this.#records, this.#mountsOf, edit);
   }
 
   /**
@@ -170,6 +189,8 @@ export class AclSource {
         this.#refresh();
         // Rules that have changed during a pause must not be cached, because nothing would remove them.
         if (generation !== this.#generation && !this.#isCurrent(namespace, built.set)) continue;
+        if (!built.set.parts.every(({ compiled }) => this.#hasMounts(compiled?.mountsVersion)))
+          continue;
         const acl = this.#remember(holder, built);
         onCached?.(acl);
         break;
@@ -240,8 +261,10 @@ export class AclSource {
     if (this.#sets.get(id) === set) return acl;
     if (this.#sets.size >= SETS_MAX) this.#restart();
     this.#sets.set(id, set);
-    for (const { compiled } of set.parts)
+    for (const { compiled } of set.parts) {
       if (compiled !== undefined) this.uses.watch(compiled.uses);
+      this.#mountsUsed ??= compiled?.mountsVersion;
+    }
     return acl;
   }
 
@@ -262,7 +285,8 @@ export class AclSource {
 
   #refresh(): void {
     // Rebuilding is cheap, because unchanged policies are still in the cache.
-    if (this.#generation !== this.#records.policies) this.#restart();
+    if (this.#generation !== this.#records.policies || !this.#hasMounts(this.#mountsUsed))
+      this.#restart();
     // The generation is noted before the rules are read, because reading may evict a policy, whose later changes the
     // next lookup must notice.
     this.#generation = this.#records.policies;
@@ -271,6 +295,7 @@ export class AclSource {
   #restart(): void {
     this.#restarts++;
     this.#sets.clear();
+    this.#mountsUsed = undefined;
     this.#prepared = new WeakMap();
     this.uses.renew();
   }
@@ -304,14 +329,17 @@ export class AclSource {
   ): Steps<Compiled | undefined> {
     if (source === undefined && this.#edit === undefined) return undefined;
     const known = source && this.#compiled.get(source);
-    if (known !== undefined) return known;
+    if (known !== undefined && this.#hasMounts(known.mountsVersion)) return known;
     const stored =
       source !== undefined && 'text' in source
         ? yield* rulesInSteps(source, this.#records.earlierReleases)
         : (source ?? []);
     const rules = this.#edit?.(name, stored) ?? stored;
-    const uses = yield* usesOfPolicy(namespace, name, rules);
-    const compiled = { policy: yield* compilePolicy(rules, name, uses.rules), uses };
+    const uses = known?.uses ?? (yield* usesOfPolicy(namespace, name, rules));
+    const denies = rules.some(({ capabilities }) => capabilities.includes('deny'));
+    const mountsVersion = denies ? this.#mountsVersion : undefined;
+    const meant = denies ? yield* withMeantDenials(rules, this.#mountsOf(namespace)) : rules;
+    const compiled = { policy: yield* compilePolicy(meant, name, uses.rules), uses, mountsVersion };
     if (source !== undefined) this.#compiled.set(source, compiled);
     return compiled;
   }

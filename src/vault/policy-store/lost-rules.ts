@@ -1,6 +1,7 @@
 import { type Steps } from '../../lib/index.ts';
+import { amongMounts, isGlobDenial } from '../policy/meant-denials.ts';
 import { byPriority, everyCapability, type PolicyRule, pathForm } from '../policy/policy-rule.ts';
-import { warningOf } from '../policy/rule-warnings.ts';
+import { asMeant, warningOf } from '../policy/rule-warnings.ts';
 import { isReserved } from '../storage/paths.ts';
 import { type PolicyRoute, RouteTree } from './route-tree.ts';
 
@@ -24,12 +25,14 @@ export function* lostRules(
   scope: PolicyScope,
 ): Steps<readonly string[]> {
   const known = new KnownScope(scope);
+  const find = amongMounts(scope.mounts, scope.namespaces);
   const checked = rules.slice(0, CHECKED_MAX);
   const sorted = checked.toSorted((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
   const warnings: string[] = [];
   for (const rule of checked) {
     yield;
-    const why = warningOf(rule) ?? lostBecause(rule, known) ?? hiddenBecause(rule, sorted);
+    const meant = asMeant(rule, find);
+    const why = warningOf(meant) ?? lostBecause(meant, known) ?? hiddenBecause(rule, sorted);
     if (why !== undefined) warnings.push(`path ${JSON.stringify(rule.path)} ${why}`);
   }
   return warnings;
@@ -105,7 +108,8 @@ function prefixesOf(path: string, charsMax: number): readonly string[] {
 function lostBecause(rule: PolicyRule, scope: KnownScope): string | undefined {
   const { path } = rule;
   const [first = '', ...rest] = path.split('/');
-  if (first === '*' || first === '+' || first.includes('{{')) return undefined;
+  if (first === '*' || first === '+' || first.includes('{{') || isGlobDenial(rule))
+    return undefined;
   if (first === AUTH && scope.methods.matching(path)?.length === 0)
     return `matches nothing: ${NOTHING_MOUNTED}`;
   // The vault has more paths than its operations declare, because some depend on a request's fields.

@@ -7,6 +7,7 @@
 import { hash } from 'node:crypto';
 import type { Uuid } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
+import { requireUnchanged } from '../plugin/operations/as-approved.ts';
 import type { WriteContext } from '../plugin/operations/contexts.ts';
 import type { RecordKind } from '../plugin/plugin.ts';
 import type { ReadIn } from '../plugin/records/record-store.ts';
@@ -87,6 +88,8 @@ export function addVersion(
   }: Pick<PolicyVersion, 'releases' | 'writtenBy'> & { readonly text: string | undefined },
   bytesMax = HISTORY_BYTES_MAX,
 ): void {
+  const history = { area: areaOf(c.namespace.uuid), path: [name], what: 'policy' };
+  requireUnchanged(c.storage, history, c.approvedRevision);
   // On a nearly full disk, old versions give way, so that the history can't keep a policy from being narrowed.
   const limitBytes =
     c.growthBytesMax === undefined

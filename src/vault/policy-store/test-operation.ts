@@ -4,12 +4,13 @@ import { message, type ResponseFields } from '../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import { requesterOf } from '../plugin/operations/requester.ts';
 import { Acl } from '../policy/acl.ts';
+import { amongMounts, withMeantDenials } from '../policy/meant-denials.ts';
 import { parsePolicyInSteps } from '../policy/parse-policy.ts';
 import { type PolicyRule, reportedCapabilities } from '../policy/policy-rule.ts';
 import { refusedQuestion } from '../policy/refused-question.ts';
 import { testedQuestion } from '../policy/test-policy.ts';
 import { testsInPolicy } from '../policy/tests-in-policy.ts';
-import { lostRules } from './lost-rules.ts';
+import { lostRules, type PolicyScope } from './lost-rules.ts';
 import { name, policy } from './policy-fields.ts';
 import { policyScope } from './policy-scope.ts';
 
@@ -57,7 +58,7 @@ export function testOperation(all: () => readonly Operation[]): Operation {
             path: policyRule.path,
             capabilities: [...reportedCapabilities(policyRule)],
           })),
-          results: await inSlices(resultsOf(text, rules), requester),
+          results: await inSlices(resultsOf(text, rules, scope), requester),
           warnings: await inSlices(lostRules(rules, scope), requester),
         };
       },
@@ -66,8 +67,12 @@ export function testOperation(all: () => readonly Operation[]): Operation {
 }
 
 /** Warnings about failed tests, for somebody who writes the policy. */
-export function* failedTests(text: string, rules: readonly PolicyRule[]): Steps<readonly string[]> {
-  const results = yield* resultsOf(text, rules);
+export function* failedTests(
+  text: string,
+  rules: readonly PolicyRule[],
+  scope: PolicyScope,
+): Steps<readonly string[]> {
+  const results = yield* resultsOf(text, rules, scope);
   return results.flatMap(({ line, text: test, passed, reason }) =>
     passed ? [] : [`the test in line ${line} fails: ${test}: ${reason}`],
   );
@@ -76,10 +81,11 @@ export function* failedTests(text: string, rules: readonly PolicyRule[]): Steps<
 function* resultsOf(
   policy: string,
   rules: readonly PolicyRule[],
+  { mounts, namespaces }: PolicyScope,
 ): Steps<readonly ResponseFields<typeof result>[]> {
   const tests = testsInPolicy(policy);
   if (tests.length === 0) return [];
-  const acl = yield* Acl.ofOne(rules);
+  const acl = yield* Acl.ofOne(yield* withMeantDenials(rules, amongMounts(mounts, namespaces)));
   return yield* mapInSteps(tests, (test) => {
     const { line, text } = test;
     if ('problem' in test) return { line, text, passed: false, reason: test.problem };

@@ -105,6 +105,6 @@ export function* warningsOf(
       ? rollbackWarnings(earlierReleases, { release: '0.2.1', earlierWould })
       : []),
     ...(yield* lostRules(rules, scope)),
-    ...(yield* failedTests(parsed.text, parsed.rules)),
+    ...(yield* failedTests(parsed.text, parsed.rules, scope)),
   ];
 }

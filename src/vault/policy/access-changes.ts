@@ -3,6 +3,7 @@
  * wider one, and a removed rule can uncover one. Instead both ACLs decide about examples of each changed rule, and of its
  * overlap with each other rule.
  */
+import type { Steps } from '../../lib/index.ts';
 import { type Acl, isLimited, isPartial, isWithin } from './acl.ts';
 import { appliesTo } from './control-group.ts';
 import type { Grant } from './grant.ts';
@@ -22,6 +23,7 @@ type Column = Exclude<keyof AccessChange, 'path'>;
 
 /** A name that no rule can contain. */
 const ANY = '\x01';
+const NO_LONGER_DENIED = 'no longer denied explicitly';
 
 /**
  * Yields the changes of rights, and `undefined` in between, so that the caller can pause.
@@ -67,6 +69,21 @@ export function* accessChanges(
     const isChanged = path !== undefined && gains.length + loses.length + changes.length > 0;
     yield isChanged ? { path, gains, loses, changes } : undefined;
   }
+}
+
+/** Finds paths that a rule denies before, but not after. A more specific rule may decide, or a template have changed. */
+export function* liftedDenial(before: Acl, after: Acl): Steps<string | undefined> {
+  const denied = before.grants.filter(({ capabilities }) => capabilities.has('deny'));
+  if (denied.length === 0) return undefined;
+  for (const change of accessChanges(
+    before,
+    after,
+    denied.map(({ path }) => path),
+  )) {
+    if (change?.changes.includes(NO_LONGER_DENIED) === true) return change.path;
+    yield;
+  }
+  return undefined;
 }
 
 /** Yields the patterns, and then their overlaps with the others, with `undefined` after each pattern's. */
@@ -152,7 +169,7 @@ function difference(
     if (wasDenied === isDenied) return undefined;
     return {
       column: 'changes',
-      text: isDenied ? 'denied explicitly' : 'no longer denied explicitly',
+      text: isDenied ? 'denied explicitly' : NO_LONGER_DENIED,
     };
   }
   const [old, next] = [limitsOf(was, capability), limitsOf(now, capability)];

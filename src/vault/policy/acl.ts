@@ -1,5 +1,5 @@
 import { atOnce, eachInSteps, type Payload, partitionPoint, type Steps } from '../../lib/index.ts';
-import { type CompiledPolicy, compilePolicy } from './compile-policy.ts';
+import { type CompiledPolicy, compilePolicy, type GlobDenial } from './compile-policy.ts';
 import { appliesTo } from './control-group.ts';
 import type { Grant } from './grant.ts';
 import type { ParameterFields } from './parameter-fields.ts';
@@ -129,6 +129,8 @@ export class Acl {
   /** The rules that many identities share, so that only the differences are stored for each. */
   readonly #shared: Acl | undefined;
   readonly #refused: readonly RegExp[];
+  /** They take precedence over all other wildcards. Those of the shared rules are included. */
+  #globs: readonly GlobDenial[] = [];
   /** The sorted paths of the grants that allow anything, once `reaches` has needed them. */
   #allowing: readonly string[] | undefined;
 
@@ -183,6 +185,7 @@ export class Acl {
         combine(acl.#segments, grant.path, grant, shared && (() => shared.#segmentAt(grant.path))),
       );
     }
+    acl.#globs = [...(shared ? shared.#globs : []), ...policies.flatMap(({ globs }) => globs)];
     acl.#prefixes = [...byLength.values()].sort((a, b) => b.length - a.length);
     yield* eachInSteps(acl.#segments.keys(), (path) => acl.#tree.add(path, path));
     return acl;
@@ -195,7 +198,7 @@ export class Acl {
 
   /** Whether paths may be denied that no rule names. Then the result for one path can't be used for others. */
   get refusesUnknown(): boolean {
-    return this.#refused.length > 0;
+    return this.#refused.length + this.#globs.length > 0;
   }
 
   allows(question: AclQuestion): boolean {
@@ -321,9 +324,14 @@ export class Acl {
     return (
       this.#findExact(path) ??
       (bare === undefined ? undefined : this.#findExact(bare)) ??
+      (this.#globs.length === 0 ? undefined : this.#findGlob(path, bare)) ??
       this.#findBest(path) ??
       (bare === undefined ? undefined : this.#findBest(bare))
     );
+  }
+
+  #findGlob(path: string, bare = path): Grant | undefined {
+    return this.#globs.find(({ pattern }) => pattern.test(path) || pattern.test(bare))?.grant;
   }
 
   #findExact(path: string): Grant | undefined {

@@ -1,5 +1,6 @@
 import { eachInSteps, type Steps } from '../../lib/index.ts';
 import type { Grant } from './grant.ts';
+import { globPattern, isGlobDenial } from './meant-denials.ts';
 import { type Capability, type PolicyRule, pathForm, type UseNote } from './policy-rule.ts';
 import { limitsOf } from './rule-limits.ts';
 
@@ -12,8 +13,15 @@ export interface CompiledPolicy {
   readonly prefixes: readonly { readonly prefix: string; readonly grant: Grant }[];
   /** The grants whose paths contain "+". */
   readonly segments: readonly Grant[];
+  /** The denials with a "*" before their end. They are also in one of the lists above, for their literal path. */
+  readonly globs: readonly GlobDenial[];
   /** Rules whose paths depend on the caller. They are in none of the other lists. */
   readonly templated: readonly PolicyRule[];
+}
+
+export interface GlobDenial {
+  readonly pattern: RegExp;
+  readonly grant: Grant;
 }
 
 /** Prepares the rules of one policy for lookup. `uses` has a recorder for each rule, in their order. */
@@ -26,6 +34,7 @@ export function* compilePolicy(
   const exact: Grant[] = [];
   const prefixes: { readonly prefix: string; readonly grant: Grant }[] = [];
   const segments: Grant[] = [];
+  const globs: GlobDenial[] = [];
   const templated: PolicyRule[] = [];
   yield* eachInSteps(rules, (rule, at) => {
     const use = uses[at] ?? rule.use;
@@ -35,12 +44,13 @@ export function* compilePolicy(
     }
     const grant = grantOf(rule, names, use);
     const { path } = rule;
+    if (isGlobDenial(rule)) globs.push({ pattern: globPattern(path), grant });
     const form = pathForm(path);
     if (form === 'exact') exact.push(grant);
     else if (form === 'prefix') prefixes.push({ prefix: path.slice(0, -1), grant });
     else segments.push(grant);
   });
-  return { exact, prefixes, segments, templated };
+  return { exact, prefixes, segments, globs, templated };
 }
 
 function grantOf(rule: PolicyRule, policies: readonly string[], use: UseNote | undefined): Grant {

@@ -1,4 +1,5 @@
 import { atOnce, eachInSteps, type Steps } from '../../lib/index.ts';
+import { globPattern, isGlobDenial } from './meant-denials.ts';
 import { everyCapability, type PolicyRule } from './policy-rule.ts';
 
 /** The facts about an identity that templates can use. */
@@ -56,6 +57,12 @@ export function* fillTemplatesInSteps(
     const { templated: _, ...rule } = written;
     const path = filledTemplate(rule.path, facts);
     if (path !== undefined) rules.push({ ...rule, path });
+    else if (isGlobDenial(rule))
+      refused.push(
+        globPattern(
+          rule.path.replace(TEMPLATE, (_, words: string) => valueOf(words, facts) ?? '*'),
+        ),
+      );
     else if (rule.capabilities.includes('deny')) refused.push(anyOf(rule.path, facts));
     if (path === undefined && restricts(rule) && hasNameWithSlash(rule.path, facts))
       refused.push(anyOf(rule.path, facts, (value) => value.includes('/') || isLiteral(value)));

@@ -1,6 +1,7 @@
-import type { Payload } from '../../lib/index.ts';
+import { atOnce, type Payload } from '../../lib/index.ts';
 import { Acl, type AclQuestion } from './acl.ts';
 import { ROOT_POLICY_NAME } from './default-policies.ts';
+import { amongMounts, withMeantDenials } from './meant-denials.ts';
 import type { ParameterFields } from './parameter-fields.ts';
 import { parsePolicy } from './parse-policy.ts';
 import { type Capability, folderPath, isOfFolder } from './policy-rule.ts';
@@ -36,7 +37,9 @@ export function testPolicy(
 ): PolicyVerdict {
   const texts = typeof policies === 'string' ? new Map([['', policies]]) : policies;
   const rules = [...texts.values()].map(parsePolicy);
-  const acl = texts.has(ROOT_POLICY_NAME) ? Acl.root : Acl.of(rules, [...texts.keys()]);
+  const find = amongMounts([...(request.mounts ?? [])].map(([at, type]) => ({ path: at, type })));
+  const meant = rules.map((own) => atOnce(withMeantDenials(own, find)));
+  const acl = texts.has(ROOT_POLICY_NAME) ? Acl.root : Acl.of(meant, [...texts.keys()]);
   const warnings = rules.flatMap((rule) => warningsOf(rule));
   const question = testedQuestion(path, capability, request);
   const requestedPath = question.path;
@@ -73,6 +76,8 @@ export function testedQuestion(
 }
 
 interface TestedRequest {
+  /** The type of the engine at each path. */
+  readonly mounts?: ReadonlyMap<string, string>;
   readonly sudo?: boolean;
   readonly parameters?: Payload;
   readonly fields?: ParameterFields;

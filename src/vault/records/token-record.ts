@@ -42,6 +42,8 @@ export interface TokenRecord {
     readonly path: string;
     readonly mount: string;
     readonly incarnation?: string;
+    /** See `TokenGrant.userCreatedAtMs`. */
+    readonly userCreatedAtMs?: number | undefined;
   };
   /** For a batch token: the incarnation of its namespace, if that was ever undeleted. */
   readonly incarnation?: string;

@@ -15,6 +15,7 @@ import {
   ownerOf,
   POLICY_KIND,
   recordVersion,
+  requireApprovedVersion,
   UNCOUNTED_MIN,
   versionInForce,
 } from '../core-operations/settings/setting-history.ts';
@@ -89,6 +90,13 @@ export class SettingWrite {
   async admit(c: ReadContext): Promise<Payload> {
     const { operation, payload } = this.#request;
     admitFields(c.egress, operation.request, payload);
+    if (c.approvedRevision !== undefined && operation.run.kind === 'procedure') {
+      using scratch = this.#deps.storage.transaction();
+      for (const kind of this.#kinds) {
+        const state = await this.#stateOf(c, kind);
+        if (state !== undefined) requireApprovedVersion(c, scratch, state.setting);
+      }
+    }
     for (const kind of this.#kinds.filter((one) => this.#hasCas(one))) {
       const setting = await settingOf(c, kind, payload);
       const values = setting && (await readValues(c, setting));
@@ -135,6 +143,7 @@ export class SettingWrite {
       this.#hasCas(setting.kind)
     )
       this.#requireVersion(c, setting, before);
+    if (!this.#hasChanged) requireApprovedVersion(c, c.storage, setting);
     if (!this.#hasChanged) this.#request.request.undeleted?.settle?.(c.storage);
     c.afterCommit(() => {
       this.#hasChanged = true;

@@ -148,6 +148,7 @@ export class WriteRunner {
               this.#reauthorise(resolved, storage);
             if (isAuthorised(resolved)) storage.author = authorOf(resolved.caller);
             storage.isDiskFull = this.#growth.isDiskFull;
+            if (resolved.request.approved !== undefined) requireAsApproved(resolved, storage);
             const known = new WritingContext(this.#deps, resolved, storage);
             known.growthBytesMax = limit?.bytesMax;
             context = known;
@@ -292,12 +293,14 @@ export class WriteRunner {
     const { request, operation } = resolved;
     const makeReceipt = this.#receiptMaker(resolved, requestId);
     let revision: number = this.#deps.backend.store.revision;
+    let hasCommitted = false;
     const transact: ProcedureContext['transact'] = async (work, options) => {
       const responseOf = options?.answer;
       let attempt: WritingContext | undefined;
       const watched: typeof work = (storage) => {
         if (isAuthorised(resolved)) storage.author = authorOf(resolved.caller);
         storage.isDiskFull = this.#growth.isDiskFull;
+        if (!hasCommitted) requireAsApproved(resolved, storage);
         if (setting === undefined) return work(storage);
         attempt = new WritingContext(this.#deps, resolved, storage);
         attempt.growthBytesMax = limit?.bytesMax;
@@ -321,6 +324,7 @@ export class WriteRunner {
       }
       attempt?.followUp();
       revision = outcome.revision;
+      hasCommitted ||= outcome.isUncommitted !== true;
       return outcome;
     };
     const delegate: ProcedureContext['delegate'] = async (delegated) =>
@@ -396,6 +400,13 @@ export class WriteRunner {
     const response = openReceipt(barrier, owner, requestId, previous.receipt);
     return withRevision(response, previous.revision);
   }
+}
+
+function requireAsApproved(resolved: AllowedRequest, storage: StorageTransaction): void {
+  const { operation, mount, payload, request } = resolved;
+  const revision = request.approved?.revision;
+  if (revision !== undefined && mount !== undefined)
+    operation.requireAsApproved?.(storage, mount, payload, revision);
 }
 
 /** Builds a delegated request, with the client's address, trace and deadline, but only the new credentials. */

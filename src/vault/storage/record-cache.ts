@@ -1,7 +1,6 @@
-import { type Barrier, isInMount, type Location } from '../../barrier/index.ts';
+import { type Barrier, isInMount, kindOfKey, type Location } from '../../barrier/index.ts';
 import {
   type BudgetedCache,
-  invariant,
   latin1Text,
   memoryBudget,
   oldestKeys,
@@ -10,6 +9,7 @@ import {
 import type { Store } from '../../store/index.ts';
 import { EarlierReleases } from './earlier-releases.ts';
 import { SYSTEM_MOUNT } from './system-record.ts';
+import { unlessUnreadable } from './unreadable.ts';
 
 /** Limit on all kinds of entries together. The oldest are removed first. */
 export const CACHE_ENTRIES_MAX = 100_000;
@@ -32,11 +32,12 @@ interface Entry {
 export interface RecordKind<T> {
   /** Distinguishes the ids of this kind from those of others. */
   readonly prefix: string;
-  /** The location of a record, which must be in the vault's own mount, like everything in this cache. */
   location(id: string): Location;
   decode(bytes: Uint8Array, id: string): T;
   /** Also caches that a record doesn't exist. Use it only if callers can't invent ids. */
   readonly rememberAbsent?: boolean;
+  /** Stands for a record that exists, but can't be decrypted. By default, reading it throws. */
+  readonly ifUnreadable?: T;
   /** Other data is derived from these records. Each change increases the counter with this name. */
   readonly startsGeneration?: 'policies' | 'groups';
   /** A change of one record clears the whole cache. */
@@ -59,12 +60,17 @@ export class RecordCache implements BudgetedCache, Disposable {
   readonly #byStoreKey = new Map<string, Entry>();
   /** The keys of evicted `dropsAll` records, because entries that were derived from them may still be cached. */
   readonly #evictedRoots = new Set<string>();
+  /** By the number of a kind: whether records of other mounts than the vault's own have been cached. */
+  readonly #isOfMounts = new Uint8Array(256);
+  /** By the number of a kind: how often the vault's own records have changed, cached or not. */
+  readonly #changes = new Float64Array(256);
   readonly #unsubscribe: () => void;
   #barrier: Barrier | undefined;
   #bytes = 0;
   #policies = 0;
   #groups = 0;
   #drops = 0;
+  #clears = 0;
 
   constructor(
     store: Store,
@@ -103,6 +109,11 @@ export class RecordCache implements BudgetedCache, Disposable {
     return this.#drops;
   }
 
+  /** Increases when one of the vault's own records of this kind may have been written or deleted. */
+  changesOf(kind: number): number {
+    return this.#clears + (this.#changes[kind] ?? 0);
+  }
+
   /** Reads a decoded record, from the cache if possible. @throws StrongroomError `seal.sealed` */
   read<T>(kind: RecordKind<T>, id: string): T | undefined {
     const barrier = this.barrier();
@@ -112,18 +123,16 @@ export class RecordCache implements BudgetedCache, Disposable {
 
   #load<T>(barrier: Barrier, kind: RecordKind<T>, id: string): T | undefined {
     const location = kind.location(id);
-    invariant(
-      location.mount === SYSTEM_MOUNT,
-      'Only records whose changes are reported may be cached',
-      {},
-    );
+    if (location.mount !== SYSTEM_MOUNT) this.#isOfMounts[location.kind] = 1;
     // The barrier need not cache the name, because the record is cached here.
     const key = barrier.sealLocationOnce(location);
     using view = this.#store.view();
     const stored = view.get(key);
     if (stored === undefined && kind.rememberAbsent !== true) return undefined;
-    const value =
-      stored === undefined ? undefined : kind.decode(barrier.openValue(location, stored.value), id);
+    const open = () => stored && kind.decode(barrier.openValue(location, stored.value), id);
+    const value = kind.ifUnreadable === undefined ? open() : unlessUnreadable(open);
+    // The substitute isn't cached, because a key may return without a write.
+    if (stored !== undefined && value === undefined && kind.ifUnreadable) return kind.ifUnreadable;
     this.#remember({
       bytes: ENTRY_BYTES + 2 * (stored?.value.length ?? 0),
       prefix: kind.prefix,
@@ -160,6 +169,7 @@ export class RecordCache implements BudgetedCache, Disposable {
     this.#policies++;
     this.#groups++;
     this.#drops++;
+    this.#clears++;
   }
 
   [Symbol.dispose](): void {
@@ -211,10 +221,12 @@ export class RecordCache implements BudgetedCache, Disposable {
   }
 
   #onApplied(keys: readonly Uint8Array[]): void {
-    if (this.#byStoreKey.size + this.#evictedRoots.size === 0) return;
     for (const key of keys) {
+      const kind = kindOfKey(key) ?? 0;
       // Nearly all keys belong to engines, and building a text for each would cost more than this check.
-      if (!isInMount(key, SYSTEM_MOUNT)) continue;
+      if (isInMount(key, SYSTEM_MOUNT)) this.#changes[kind] = (this.#changes[kind] ?? 0) + 1;
+      else if (this.#isOfMounts[kind] === 0) continue;
+      if (this.#byStoreKey.size + this.#evictedRoots.size === 0) continue;
       const storeKey = latin1Text(key);
       const entry = this.#byStoreKey.get(storeKey);
       if (entry?.dropsAll === true || this.#evictedRoots.has(storeKey)) {

@@ -1,11 +1,12 @@
 import type { Authenticator, RefusedToken } from './authenticator.ts';
 import { isChosenToken } from './token-name.ts';
 
-/** A batch token has these faults, too, if its parent, owner or auth method has yet to reach this node. */
+/** A batch token has these faults, too, if its parent, owner, user or auth method has yet to reach this node. */
 const OF_OTHER_RECORDS: readonly RefusedToken['fault'][] = [
   'ended-with-parent',
   'entity-disabled',
   'method-gone',
+  'user-deleted',
 ];
 /** A token's time of creation is by the leader's clock, and the state's age was read earlier in the request. */
 const TIME_ERROR_MS = 3_000;

@@ -9,6 +9,7 @@ import {
   type WantedFactor,
 } from '../identity/factors/waiting-login.ts';
 import { readGroup } from '../identity/groups.ts';
+import { isBlocked } from '../identity/identity-records.ts';
 import { identityOf } from '../identity/known-identity.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
@@ -54,7 +55,7 @@ export function finishLogin(
     : undefined;
   const entity = readEntity(storage, namespace.uuid, login.entityId);
   // Mounts and entities may have changed while the person looked for their phone.
-  if (mount === undefined || entity === undefined || entity.disabled) return refused('unknown');
+  if (mount === undefined || entity === undefined || isBlocked(entity)) return refused('unknown');
   const proven = new Set<string>();
   for (const factor of login.wanted) {
     const input = codeFor(factor, request.codes);

@@ -132,6 +132,8 @@ export function loginRecord(
   const maxMs = Math.min(grant.maxTtlMs || bounds.maxMs, bounds.maxMs);
   const life = withinProfile({ ttlMs, explicitMaxTtlMs, periodMs }, namespace);
   const grantedMs = ttlOf(life, false, warnings, { defaultMs: bounds.defaultMs, maxMs });
+  const issuer = issuerOf(namespace.uuid, mount);
+  const { userCreatedAtMs } = grant;
   const record: TokenRecord = {
     ...(isBatch ? { type: 'batch' } : {}),
     accessor: isBatch ? '' : newAccessor(random),
@@ -159,7 +161,7 @@ export function loginRecord(
     ...(grant.credentialMadeBy === undefined ? {} : { credentialMadeBy: grant.credentialMadeBy }),
     ...(grant.loginName === undefined ? {} : { loginName: grant.loginName }),
     ...(grant.countedRole === undefined ? {} : { countedRole: grant.countedRole }),
-    issuer: issuerOf(namespace.uuid, mount),
+    issuer: userCreatedAtMs === undefined ? issuer : { ...issuer, userCreatedAtMs },
   };
   return { record, warnings };
 }

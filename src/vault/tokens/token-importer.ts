@@ -12,6 +12,7 @@ import { pathSegments } from '../storage/paths.ts';
 import type { StorageView } from '../storage/storage.ts';
 import type { Authenticator } from './authenticator.ts';
 import { checkNetworks } from './bound-addresses.ts';
+import { storedUsers, USERS_METHOD } from './login-users.ts';
 import { checkMeta } from './new-token.ts';
 import {
   addToken,
@@ -120,7 +121,11 @@ function issuedBy(
   );
   if (mount === undefined) return { maxTtlMs };
   const issuer = issuerOf(namespace.uuid, mount);
-  return { maxTtlMs, issuer };
+  const name = record.meta['username']?.toLowerCase();
+  if (mount.type !== USERS_METHOD || !name) return { maxTtlMs, issuer };
+  // The import has created the user, so they are newer than their token.
+  const user = storedUsers(storage, namespace.uuid, issuer.mount)(name);
+  return { maxTtlMs, issuer: { ...issuer, userCreatedAtMs: user?.createdAtMs } };
 }
 
 function refused(why: string) {

@@ -3,11 +3,13 @@ import type { IdentitySource } from '../identity/identity-source.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
+import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, systemKind } from '../records/record-areas.ts';
 import { SPENT, TOKEN_DEPTH_MAX, type TokenRecord } from '../records/token-record.ts';
 import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
+import { cachedUsers, isOfDeletedUser, type ReadUser, USERS_METHOD } from './login-users.ts';
 
 /** How far in the future a token may have been issued. It covers a clock that was set to a wrong time zone. */
 const AHEAD_MS_MAX = 86_400_000;
@@ -20,6 +22,8 @@ export type TokenFault =
   | 'used-up'
   /** The auth method that issued the token is no longer mounted. */
   | 'method-gone'
+  /** The user of `userpass` who logged in was deleted. */
+  | 'user-deleted'
   /** The token is from an outage, and what allowed its login has changed. */
   | 'login-withdrawn'
   /** The token's owner is disabled or was deleted. */
@@ -35,6 +39,7 @@ export class TokenLife {
   readonly #identities: IdentitySource;
   readonly #clock: Clock;
   readonly #kinds = new WeakMap<NamespaceRef, RecordKind<TokenRecord>>();
+  readonly #users = new WeakMap<MountRef, ReadUser>();
 
   constructor(
     records: RecordCache,
@@ -109,7 +114,10 @@ export class TokenLife {
     if (record.expiresAtMs !== 0 && record.expiresAtMs <= nowMs) return 'ended';
     if (record.createdAtMs > nowMs + AHEAD_MS_MAX && this.#isOfWrongClock(record)) return 'ended';
     if (record.issuer === undefined) return undefined;
-    if (!this.#isMounted(record.issuer)) return 'method-gone';
+    const mount = this.#mountOf(record.issuer);
+    if (mount === undefined) return 'method-gone';
+    if (mount.type === USERS_METHOD && isOfDeletedUser(record, this.#usersOf(mount)))
+      return 'user-deleted';
     const { holder } = record;
     if (holder === undefined || this.#isActive(holder.namespace, holder.entityId)) return undefined;
     return 'entity-disabled';
@@ -127,10 +135,20 @@ export class TokenLife {
     return identity !== undefined && (token === undefined || !isOfRemovedAiAgent(token, identity));
   }
 
-  #isMounted({ namespace, path, mount, incarnation }: NonNullable<TokenRecord['issuer']>): boolean {
+  #mountOf({ namespace, path, mount, incarnation }: NonNullable<TokenRecord['issuer']>) {
     const found = this.#namespaces.byUuid(fromHex(namespace));
     const mounted = found && this.#mounts.withId(found, path, mount);
-    return mounted !== undefined && mounted.incarnation === incarnation;
+    return mounted?.incarnation === incarnation ? mounted : undefined;
+  }
+
+  #usersOf(mount: MountRef): ReadUser {
+    let read = this.#users.get(mount);
+    if (read === undefined) {
+      const kind = cachedUsers(mount);
+      read = (name) => this.#records.read(kind, name);
+      this.#users.set(mount, read);
+    }
+    return read;
   }
 }
 

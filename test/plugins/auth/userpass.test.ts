@@ -17,6 +17,43 @@ const login = (user: string, password: string) =>
 
 const REFUSED = { status: 400, json: { errors: ['invalid username or password'] } };
 
+describe('a deleted user', () => {
+  const as = (token: string) => ({ 'x-vault-token': token });
+  const statuses = (tokens: readonly string[]) =>
+    Promise.all(
+      tokens.map(
+        async (token) =>
+          (await http.ask('GET /v1/auth/token/lookup-self', undefined, as(token))).status,
+      ),
+    );
+  const tokenOf = async (user: string): Promise<string> =>
+    (await login(user, 'pw')).json.auth.client_token;
+
+  it('loses their tokens, children and batch tokens, and a new user of that name revives none', async () => {
+    const policy = 'path "auth/token/create" { capabilities = ["update"] }';
+    await http.ask('PUT /v1/sys/policies/acl/parent', { policy });
+    const user = 'Gus@example.com';
+    await put(user, { password: 'pw', token_policies: 'parent' });
+    await put('stays', { password: 'pw' });
+    const own = await tokenOf(user);
+    const tokens = [own];
+    for (const type of ['service', 'batch'])
+      tokens.push(
+        (await http.ask('POST /v1/auth/token/create', { type }, as(own))).json.auth.client_token,
+      );
+    http.vault.clock.advance(1);
+    await put(user, { password: 'pw', token_type: 'batch' });
+    tokens.push(await tokenOf(user), await tokenOf('stays'));
+    expect(await statuses(tokens)).toEqual([200, 200, 200, 200, 200]);
+
+    await http.ask(`DELETE /v1/${at}/${user}`);
+    expect(await statuses(tokens)).toEqual([403, 403, 403, 403, 200]);
+    await put(user, { password: 'pw' });
+    tokens.push(await tokenOf(user));
+    expect(await statuses(tokens)).toEqual([403, 403, 403, 403, 200, 200]);
+  });
+});
+
 describe('names and passwords', () => {
   it('give people a token, however the name is spelled and whichever tool wrote the password', async () => {
     // An "é" as one character, and as two, as other systems encode it.
@@ -166,7 +203,7 @@ describe('names and passwords', () => {
       return [before.status, (await renew()).status];
     };
     expect(await renewed('finn', () => put('finn', { password: 'other' }))).toEqual([200, 200]);
-    expect(await renewed('gail', () => http.ask(`DELETE /v1/${at}/gail`))).toEqual([200, 400]);
+    expect(await renewed('gail', () => http.ask(`DELETE /v1/${at}/gail`))).toEqual([200, 403]);
     const more = () => put('hugo', { token_policies: 'team,ops' });
     expect(await renewed('hugo', more)).toEqual([200, 400]);
   });

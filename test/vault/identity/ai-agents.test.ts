@@ -105,6 +105,25 @@ describe('a ceiling', () => {
     expect(await read('payroll/may', (await login(name)).token)).toBe('ok');
   });
 
+  it('is not lifted by deleting the registration, which stops the agent until it is released', async () => {
+    const release = () => v.codeOf('registry.release', { entityId });
+    const other = await login(`${name}-other`);
+    for (let round = 0; round < 2; round++) {
+      await within('reports');
+      expect(await release()).toBe('request.invalid');
+      await v.call('registry.deleteAgent', { displayName: name });
+      v.clock.advance(1);
+      await v.call('identity.putEntity', { id: entityId, disabled: false });
+      await expect(login(name)).rejects.toMatchObject({ code: 'auth.wrong-credentials' });
+      await expect(
+        v.call('identity.mergeEntities', { fromIds: [entityId], toId: other.entityId }),
+      ).rejects.toThrow('stopped AI agent');
+      expect(await release()).toBe('ok');
+      expect(await read('payroll/may', (await login(name)).token)).toBe('ok');
+      expect(await read('reports/may')).toBe(DENIED);
+    }
+  });
+
   it('without policies of its own does not limit what the agent does for itself', async () => {
     await register();
     expect(await read('payroll/may')).toBe('ok');

@@ -228,6 +228,24 @@ describe('entities that are merged', () => {
     expect((await http.ask('LIST /v1/identity/entity/id')).json.data.keys).not.toContain(from);
   });
 
+  it('keep their denials, and are not merged if a more specific rule would lift one', async () => {
+    const { client_token: token, entity_id: from } = await login(who);
+    await http.ask('PUT /v1/sys/policies/acl/not-pay', {
+      policy: 'path "secret/data/pay/*" { capabilities = ["deny"] }',
+    });
+    await policy('wide', 'secret/data/*');
+    await policy('narrow', 'secret/data/pay/may');
+    await post(`entity/id/${from}`, { policies: ['not-pay'] });
+    const to = await made('entity', { policies: ['wide', 'narrow'] });
+    const merge = () => post('entity/merge', { from_entity_ids: [from], to_entity_id: to });
+    expect((await merge()).text).toMatch(/lift the denial of .*pay\/may/);
+    await post(`entity/id/${to}`, { policies: ['wide'] });
+    expect((await merge()).status).toBe(204);
+    const read = async (path: string) =>
+      (await http.ask(`GET /v1/secret/data/${path}`, undefined, withToken(token))).status;
+    expect([await read('pay/may'), await read('other')]).toEqual([403, 404]);
+  });
+
   it('cannot have two aliases in the same auth method', async () => {
     const [a, b] = [await login(`${who}-a`), await login(`${who}-b`)];
     const merge = { from_entity_ids: [a.entity_id], to_entity_id: b.entity_id };

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { StrongroomError } from '../../../src/lib/index.ts';
+import { userpass } from '../../../src/plugins/auth/index.ts';
 import { AccountFolder, accounts } from '../../harness/accounts.ts';
 import { riddle } from '../../harness/riddle.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
@@ -13,7 +14,7 @@ let folder: AccountFolder;
 
 beforeEach(async () => {
   folder = new AccountFolder(join(temporaryFolder(), 'accounts'));
-  const plugins = [accounts(folder), riddle()];
+  const plugins = [accounts(folder), riddle(), userpass()];
   v = await startVault({ plugins });
   await v.call('namespace.mount', { path: 'accounts', type: 'accounts' });
 });
@@ -230,6 +231,24 @@ describe('a removal', () => {
     v.vault.start();
     await until(async () => (await left()) === 0);
     await until(async () => (await found(leaseId)) === 'lease.not-found');
+  });
+
+  it('of a user revokes the leases of their tokens, but not those of a successor', async () => {
+    await v.call('namespace.enableAuth', { path: 'userpass', type: 'userpass' });
+    await v.call('policy.put', { name: 'asker', policy: MAY_ASK });
+    const ana = { mount: 'userpass', user: 'ana' };
+    const lease = async () => {
+      const login = { ...ana, password: 'pw' };
+      await v.call('userpass.putUser', { ...login, tokenPolicies: { items: ['asker'] } });
+      return await give((await v.call('userpass.login', login, { token: '' })).token);
+    };
+    await lease();
+    await v.call('userpass.deleteUser', ana);
+    v.clock.advance(1);
+    const { username } = await lease();
+    v.vault.start();
+    await until(async () => (await left()) < 2, 10);
+    expect(await folder.names()).toEqual([username]);
   });
 
   it('of an auth method revokes the leases of its tokens', async () => {

@@ -4,6 +4,8 @@ import { AclSource, whenRulesReady } from '../../../src/vault/policy-store/acl-s
 import { RecordCache } from '../../../src/vault/storage/record-cache.ts';
 import { startVault } from '../../harness/vault.ts';
 
+const noMounts = () => () => undefined;
+
 it('a policy that was evicted from the cache still takes effect the moment that it changes', async () => {
   await using v = await startVault();
   const put = (name: string, capability: string) =>
@@ -11,7 +13,7 @@ it('a policy that was evicted from the cache still takes effect the moment that 
   await put('a', 'read');
   await put('b', 'read');
   using records = new RecordCache(v.store, v.barrier, 1);
-  const acls = new AclSource(records);
+  const acls = new AclSource(records, noMounts);
   const may = (name: string) => acls.aclOf(rootNamespace, [name]).capabilities(name);
   expect(may('a')).toEqual(['read']);
   expect(may('b')).toEqual(['read']);
@@ -27,7 +29,7 @@ it('a policy is compiled once for all tokens, and again only when it changes', a
   await put('b');
   await put('c');
   using records = new RecordCache(v.store, v.barrier);
-  const acls = new AclSource(records);
+  const acls = new AclSource(records, noMounts);
   const grant = (...policies: readonly string[]) =>
     acls.aclOf(rootNamespace, policies).decidingGrant('a', 'read');
   const first = grant('a', 'b');
@@ -48,7 +50,7 @@ it('other work goes on while the policies of a large token are compiled', async 
   for (const name of names.slice(1))
     await v.call('policy.put', { name, policy: rules.join('\n').replaceAll('a/', `${name}/`) });
   using records = new RecordCache(v.store, v.barrier);
-  const acls = new AclSource(records);
+  const acls = new AclSource(records, noMounts);
   let turns = 0;
   let isOver = false;
   const count = () => {
@@ -71,7 +73,7 @@ it('a policy that changes while it is being prepared takes effect at once', asyn
   await using v = await startVault();
   await v.call('policy.put', { name: 'large', policy: largePolicy('read') });
   using records = new RecordCache(v.store, v.barrier);
-  const acls = new AclSource(records);
+  const acls = new AclSource(records, noMounts);
   const policies = ['large'];
   // The commit comes after the old rules were read, and before they are compiled.
   let preparing: Promise<void> | undefined;
@@ -88,7 +90,7 @@ it('requests that need the same large policy at once prepare it once, and later 
   await using v = await startVault();
   await v.call('policy.put', { name: 'large', policy: largePolicy('read') });
   using records = new RecordCache(v.store, v.barrier);
-  const acls = new AclSource(records);
+  const acls = new AclSource(records, noMounts);
   const tokens = [['large'], ['large']];
   const preparing = tokens.map((policies) => acls.prepare(rootNamespace, policies));
   expect(preparing).toEqual([expect.any(Promise), expect.any(Promise)]);
@@ -104,10 +106,10 @@ it('searches that find the same large policy pause for one compilation', async (
   await using v = await startVault();
   await v.call('policy.put', { name: 'large', policy: largePolicy('read') });
   using records = new RecordCache(v.store, v.barrier);
-  const compile = vi.fn<NonNullable<ConstructorParameters<typeof AclSource>[1]>>(
+  const compile = vi.fn<NonNullable<ConstructorParameters<typeof AclSource>[2]>>(
     (_name, rules) => rules,
   );
-  const acls = new AclSource(records, compile);
+  const acls = new AclSource(records, noMounts, compile);
   const find = vi.fn<() => readonly string[]>(() =>
     acls.aclOf(rootNamespace, ['large']).capabilities('a/1'),
   );
@@ -121,7 +123,7 @@ it('preparing an unchanged policy ends, although the cache is cleared at each pa
   await using v = await startVault();
   await v.call('policy.put', { name: 'large', policy: largePolicy('read') });
   using records = new RecordCache(v.store, v.barrier);
-  const acls = new AclSource(records);
+  const acls = new AclSource(records, noMounts);
   const policies = ['large'];
   const clear = () => {
     records.clear();

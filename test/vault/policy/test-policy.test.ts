@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { atOnce } from '../../../src/lib/index.ts';
 import { formatPolicy, testPolicy } from '../../../src/vault/policy/index.ts';
 import { parsePolicy } from '../../../src/vault/policy/parse-policy.ts';
+import { scopeOfMounts } from '../../../src/vault/policy-store/policy-scope.ts';
 import { failedTests } from '../../../src/vault/policy-store/test-operation.ts';
 
 const READER = 'path "a/*" { capabilities = ["read"] }';
@@ -37,7 +38,7 @@ it('tests in the comments of a policy fail with their line and the reason', () =
     'read a/b',
   ];
   const text = [...tests.map((test) => `# test: ${test}`), READER].join('\n');
-  expect(atOnce(failedTests(text, parsePolicy(text)))).toEqual([
+  expect(atOnce(failedTests(text, parsePolicy(text), scopeOfMounts([], [])))).toEqual([
     'the test in line 3 fails: deny read on a/b: the rule for "a/*" decides',
     'the test in line 4 fails: allow read on b: no rule matches',
     expect.stringMatching(/line 5 .* "fly" is not a capability/),

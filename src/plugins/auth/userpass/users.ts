@@ -4,6 +4,8 @@ import {
   foldedLogin,
   forgetGuessed,
   isSameSecret,
+  type LoginUser,
+  leaveUserTokens,
   MountRecords,
   NamedRecords,
   type Operation,
@@ -11,6 +13,7 @@ import {
   revision,
   steeringFields,
   storeOf,
+  USER_KIND,
   unlessDamaged,
   type WriteContext,
 } from '../../../vault/index.ts';
@@ -26,10 +29,10 @@ import {
 import { type HashedPassword, isBcrypt, type Passwords } from './password.ts';
 
 /** Kinds of the records. On disk: never renumber. */
-export const USER = 1;
+export const USER = USER_KIND;
 export const RESET = 2;
 
-export interface User extends TokenSettings {
+export interface User extends TokenSettings, LoginUser {
   readonly password: HashedPassword;
 }
 
@@ -92,6 +95,7 @@ export function grantOfUser(name: string, user: User) {
     meta: { username: name },
     displayName: `userpass-${name}`,
     alias: { name },
+    userCreatedAtMs: user.createdAtMs ?? 0,
   };
 }
 
@@ -106,17 +110,18 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
         if (typeof hashed !== 'string')
           throw invalidRequest('Cannot create the user: missing password');
         if (before && !isSameSecret(hashed, before.password)) resets.delete(c, name);
-        return { ...settingsFrom(request, before), password: hashed };
+        const createdAtMs = before === undefined ? c.nowMs : before.createdAtMs;
+        return { ...settingsFrom(request, before), password: hashed, createdAtMs };
       },
     }),
     ...changeOperations(passwords),
     ...users.others({
       get: 'Shows the settings of a user, but never the password',
-      delete: 'Deletes a user; existing tokens stay valid',
-      dropped: dropLockAndReset,
-      droppedDamaged: dropLockAndReset,
+      delete: 'Deletes a user, and revokes their tokens',
+      dropped: dropWithUser,
+      droppedDamaged: dropWithUser,
       describe(user) {
-        const { password: _, ...rest } = user;
+        const { password: _, createdAtMs: _created, ...rest } = user;
         return rest;
       },
     }),
@@ -124,9 +129,10 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
 }
 
 /** A lock is deleted with its user. Creating a user must not lift it, because an import stores locks before users. */
-function dropLockAndReset({ storage, mount, nowMs }: WriteContext, name: string): void {
+function dropWithUser({ storage, mount, nowMs }: WriteContext, name: string): void {
   unlessDamaged(() => forgetGuessed(storage, { mount, name: foldedLogin(name) }, nowMs));
   resets.delete({ storage, mount }, name);
+  leaveUserTokens(storage, mount);
 }
 
 /** Each setting has its own path, so a policy can let people change their password and nothing else. */

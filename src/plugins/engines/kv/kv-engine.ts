@@ -10,6 +10,7 @@ import { diff } from './environments/diff.ts';
 import { previewPromotion } from './environments/preview-promotion.ts';
 import { promote } from './environments/promote.ts';
 import { undoPromotion } from './environments/undo-promotion.ts';
+import { boundToVersions } from './guarded/index.ts';
 import { restoredSecrets } from './guarded/restore-secret.ts';
 import { importOperation } from './import/import-operation.ts';
 import { origins } from './import/import-secret.ts';
@@ -119,7 +120,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     ],
     importers: kvImporters,
     changesOf: pendingChanges,
-    operations: [
+    operations: boundToVersions([
       replacingDamaged(order, put(prepareUse)),
       namingFolders(names, patch(prepareUse)),
       namingFolders(names, getSecret(rotating.rotator)),
@@ -145,7 +146,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       importOperation,
       ...linkOperations(prepareUse),
       ...rotationOperations(rotating),
-    ],
+    ]),
     inForce: secretsInForce,
     recognised: recognisedVersions,
     restoredSecrets: restoredSecrets(order, prepareUse),

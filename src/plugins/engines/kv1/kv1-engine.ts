@@ -17,6 +17,7 @@ import {
   sensitivePageFields,
 } from '../../../vault/index.ts';
 import { plainCarryOperations } from '../kv/carry/carry-operations.ts';
+import { boundToVersions } from '../kv/guarded/index.ts';
 import { typeOption } from '../kv/kv-engine.ts';
 import {
   data,
@@ -45,7 +46,7 @@ export function kv1Engine(): Plugin {
     type: engine,
     about: 'Secrets without versions (KV version 1). `data` is a JSON object in UTF-8.',
     actions: ['put', 'delete', 'move', 'copy', 'import'],
-    operations: [
+    operations: boundToVersions([
       put(),
       namingFolders(secretNames, get()),
       list(),
@@ -53,7 +54,7 @@ export function kv1Engine(): Plugin {
       reportingFound(secretNames, remove()),
       ...plainCarryOperations,
       importPlain,
-    ],
+    ]),
     importers: { secret: plainImporter },
     records: {
       secret: {

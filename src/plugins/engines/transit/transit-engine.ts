@@ -1,5 +1,10 @@
 import { SystemRandom } from '../../../lib/index.ts';
-import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
+import {
+  type ManagedKeys,
+  type Operation,
+  type Plugin,
+  requireUnchanged,
+} from '../../../vault/index.ts';
 import { alwaysPrepared } from '../first-use.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { keyImporter } from './importers.ts';
@@ -79,7 +84,7 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
       ...backupOperations(prepareUse),
       ...settingOperations,
       ...toolOperations,
-    ],
+    ].map(boundToVersions),
     errors: {
       'transit.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'transit.unknown-key': { grpc: 'NOT_FOUND', http: 400, retry: 'never' },
@@ -109,6 +114,20 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
       },
       version: { number: VERSION, inRestore: versionInRestore, exportedTo: 'all' },
       setting: { number: SETTING, inRestore: 'data', comesWithMount: true, exportedTo: 'all' },
+    },
+  };
+}
+
+/** Binds the approved changes of a key to its versions and settings at the time of the request. */
+function boundToVersions(operation: Operation): Operation {
+  if (!operation.pathTemplate.startsWith(keys.path) && operation.name !== 'transit.restoreKey')
+    return operation;
+  return {
+    ...operation,
+    requireAsApproved(storage, mount, { name }, revision) {
+      if (typeof name !== 'string' || name === '') return;
+      const key = { area: mount.area(KEY), path: [keys.spelled(name)], what: 'key' };
+      requireUnchanged(storage, key, revision);
     },
   };
 }

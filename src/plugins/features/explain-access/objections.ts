@@ -51,6 +51,10 @@ const WORDS: Readonly<
     reason: `Its token was issued by the auth method at "${record?.issuer?.path}", which is not mounted any more`,
     remedy: 'Log in with another auth method',
   }),
+  'user-deleted': (record) => ({
+    reason: `Its token was revoked when the user "${record?.meta['username']}" was deleted`,
+    remedy: 'Create the user again, if that is intended, and log in',
+  }),
   'login-withdrawn': () => ({
     reason:
       'Its token was issued during an outage, and the credential, role or settings that allowed the login have changed or cannot be read',
@@ -61,8 +65,9 @@ const WORDS: Readonly<
     remedy: 'Create a new token from a longer-lived parent, or as an orphan (--orphan)',
   }),
   'entity-disabled': (record) => ({
-    reason: `Its token belongs to the entity ${record?.entityId ?? record?.holder?.entityId}, which is disabled or was deleted`,
-    remedy: 'Enable it again with "strongroom entity write NAME --enable", if that is intended',
+    reason: `Its token belongs to the entity ${record?.entityId ?? record?.holder?.entityId}, which is disabled, was deleted, or is a stopped AI agent`,
+    remedy:
+      'Enable it again with "strongroom entity write NAME --enable", or register the AI agent again, if that is intended',
   }),
   unregistered: (record) => ({
     reason: `Its token is from before the entity ${record?.entityId} was unregistered as an AI agent`,

@@ -21,6 +21,7 @@ import {
   policyTextField,
   proposedPolicy,
   readOfPolicy,
+  whenRulesReady,
 } from '../../../vault/policy-store/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../../vault/storage/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
@@ -153,8 +154,11 @@ class Preview {
 
   async addPolicy(): Promise<void> {
     const { name, before, after } = this.#proposed;
-    const acl = (rules: readonly PolicyRule[]) =>
-      inSlices(Acl.ofOne(asWritten(rules), name), requesterOf(this.#context));
+    const { namespace } = this.#context;
+    const acl = (rules: readonly PolicyRule[]) => {
+      const source = this.#deps.acls.edited(() => asWritten(rules));
+      return whenRulesReady(() => source.aclOf(namespace, [name]));
+    };
     await this.#add('policy', { id: '', name, acl: await acl(before) }, await acl(after));
   }
 
@@ -250,7 +254,9 @@ class Preview {
     const { name, changedRules } = this.#proposed;
     const templated = changedRules.filter((rule) => rule.templated === true);
     const plain = changedRules.filter((rule) => rule.templated !== true).map(({ path }) => path);
-    if (templated.length === 0) return plain;
+    // A denial may also apply at other paths than its own.
+    const denies = changedRules.some(({ capabilities }) => capabilities.includes('deny'));
+    if (templated.length === 0 && !denies) return plain;
     const filled = acls
       .flatMap(({ sides }) => sides.flatMap(({ acl }) => acl.grants))
       .filter(({ policies }) => policies.includes(name))

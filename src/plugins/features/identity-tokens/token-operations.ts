@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { namespaceId } from '../../../vault/core-operations/index.ts';
-import { readEntity } from '../../../vault/identity/index.ts';
+import { isBlocked, readEntity } from '../../../vault/identity/index.ts';
 import {
   cappedTtlMs,
   defineOperation,
@@ -74,7 +74,7 @@ export function tokenOperations(address: ClusterAddress): readonly Operation[] {
           if (typeof claims === 'string') return { active: false, error: claims };
           const entity = readEntity(storage, namespace.uuid, String(claims['sub']));
           if (entity === undefined) return { active: false, error: 'entity was not found' };
-          if (entity.disabled) return { active: false, error: 'entity is disabled' };
+          if (isBlocked(entity)) return { active: false, error: 'entity is disabled' };
           return { active: true };
         },
       },

@@ -38,6 +38,10 @@ export const namedForDeletion = message('AgentDeleteRequest', {
   ...steeringFields,
 });
 
+export const releaseRequest = message('AgentReleaseRequest', {
+  entityId: { ...entityId, since: '0.5.0' },
+});
+
 const settings = {
   entityId,
   description: { type: 'string', optional: true, max: 4096, about: 'What the AI agent is for' },

@@ -1,3 +1,4 @@
+import { invalidRequest } from '../../../lib/index.ts';
 import {
   type AiAgentEntity,
   aiAgentById,
@@ -6,7 +7,7 @@ import {
   dropAiAgent,
   isAgent,
 } from '../../identity/ai-agents.ts';
-import { readEntity } from '../../identity/entities.ts';
+import { putEntity, readEntity } from '../../identity/entities.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
 import { foldedName } from '../../identity/names.ts';
 import type { MessageOf } from '../../plugin/messages/message.ts';
@@ -52,7 +53,8 @@ export function aiAgentOperations(): readonly Operation[] {
     }),
     defineOperation({
       name: 'registry.deleteAgent',
-      summary: 'Deletes the registration of an AI agent, and revokes its tokens',
+      summary:
+        'Deletes the registration of an AI agent, revokes its tokens, and refuses its logins',
       pathTemplate: namedBy.id,
       namedBy: { id: namedBy.id, displayName: namedBy.displayName },
       knownAs,
@@ -68,6 +70,7 @@ export function aiAgentOperations(): readonly Operation[] {
         },
       },
     }),
+    releaseOperation(),
     listOperation('registry.listAgents', 'id'),
     listOperation('registry.listAgentNames', 'displayName'),
   ];
@@ -135,6 +138,29 @@ function putOperations(): readonly Operation[] {
       },
     }),
   ];
+}
+
+function releaseOperation(): Operation {
+  return defineOperation({
+    name: 'registry.release',
+    summary: 'Lets an entity whose registration was deleted log in again, without a ceiling',
+    pathTemplate: 'agent-registry/release',
+    capability: 'update',
+    request: messages.releaseRequest,
+    response: messages.change,
+    run: {
+      kind: 'write',
+      handle({ storage, namespace: { uuid } }, { entityId }) {
+        const entity = entityId === '' ? undefined : readEntity(storage, uuid, entityId);
+        if (entity === undefined)
+          throw invalidRequest('Cannot release the AI agent: no entity has this entity_id');
+        if (isAgent(entity))
+          throw invalidRequest('Cannot release the AI agent: delete its registration first');
+        putEntity(storage, uuid, { ...entity, releasedFromMs: entity.agentUntilMs }, entity);
+        return {};
+      },
+    },
+  });
 }
 
 function listOperation(name: string, by: 'id' | 'displayName'): Operation {

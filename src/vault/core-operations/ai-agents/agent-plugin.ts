@@ -8,6 +8,7 @@ export function aiAgentPlugin(): Plugin {
     type: 'registry',
     about: 'AI agents: programs that act on their own or for people, within a ceiling.',
     forms: { putAgentByName: { title: 'AI agent', section: 'Integrations' } },
+    actions: ['release'],
     operations: aiAgentOperations(),
     errors: { 'registry.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
   };

@@ -15,6 +15,7 @@ import {
   type EntityRecord,
   identityArea,
   identityKind,
+  isBlocked,
 } from '../../identity/identity-records.ts';
 import { aliasName } from '../../identity/names.ts';
 import type { MessageOf } from '../../plugin/messages/message.ts';
@@ -210,8 +211,10 @@ function ownerOf(c: WriteContext, wanted: string, before: FoundAlias | undefined
   const ids = before === undefined ? [found.id] : [found.id, before.entity.id];
   requireRightTo(c, ids, 'entity', before?.alias.id);
   // An alias can't move from a disabled entity to an enabled one, or its owner could log in again.
-  if (before?.entity.disabled === true && !found.disabled)
-    throw invalid('the entity that has the alias is disabled: enable it first');
+  if (before !== undefined && isBlocked(before.entity) && !isBlocked(found))
+    throw invalid(
+      'the entity that has the alias is disabled: enable it first, or release it if it is a stopped AI agent',
+    );
   return found;
 }
 

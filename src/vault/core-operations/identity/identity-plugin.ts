@@ -1,4 +1,5 @@
 import type { Plugin } from '../../plugin/plugin.ts';
+import type { AclSource } from '../../policy-store/acl-source.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import { aliasOperations } from './alias-operations.ts';
 import { entityOperations } from './entity-operations.ts';
@@ -10,7 +11,7 @@ import { mergeOperation } from './merge-operation.ts';
 import { tidyOperation } from './tidy-operation.ts';
 
 /** The plug-in `identity.*`, for people and programs, whichever auth methods they use. */
-export function identityPlugin(storage: StorageAccess): Plugin {
+export function identityPlugin(storage: StorageAccess, acls: AclSource): Plugin {
   return {
     kind: 'system',
     type: 'identity',
@@ -48,7 +49,7 @@ export function identityPlugin(storage: StorageAccess): Plugin {
       ...groupOperations(),
       ...groupAliasOperations(),
       ...lookupOperations(),
-      mergeOperation(),
+      mergeOperation(acls),
       tidyOperation(storage),
     ],
     importers: identityImporters,

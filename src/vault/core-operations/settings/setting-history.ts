@@ -7,6 +7,7 @@ import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Payload } from '../../../lib/index.ts';
 import { systemMount } from '../../mounts/record-kinds.ts';
+import { requireUnchanged } from '../../plugin/operations/as-approved.ts';
 import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
 import type { RecordKind } from '../../plugin/plugin.ts';
 import { MountRecords } from '../../plugin/records/mount-records.ts';
@@ -23,6 +24,7 @@ import { mountedKind } from '../../records/lease-record.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import { encodeRecord } from '../../records/record-areas.ts';
 import { DAMAGED, unlessProvedDamaged } from '../../storage/damaged.ts';
+import type { StorageTransaction } from '../../storage/storage.ts';
 import { recordedValues } from './recorded-values.ts';
 import { pathOf, type SettingRef } from './setting-ref.ts';
 
@@ -118,6 +120,18 @@ export function recordVersion(
   const { mount, name } = locationOf(c, setting);
   const dueAtMs = after === undefined ? c.nowMs + AFTER_DELETION_MS : 0;
   histories.write({ storage: c.storage, mount }, [name], record, dueAtMs);
+}
+
+/** Binds an approved write to the version of its setting. @throws StrongroomError `approval.not-possible` */
+export function requireApprovedVersion(
+  c: ReadContext,
+  storage: StorageTransaction,
+  setting: SettingRef,
+): void {
+  if (c.approvedRevision === undefined) return;
+  const { mount, name } = locationOf(c, setting);
+  const history = { area: mount.area(mountedKind.settingHistory), path: [name], what: 'setting' };
+  requireUnchanged(storage, history, c.approvedRevision);
 }
 
 /** The mount that stores a kind of setting. */

@@ -32,6 +32,8 @@ export interface TokenGrant {
   readonly aliasMetadata?: Readonly<Record<string, string>>;
   /** The entity that created the credential, such as a secret id. The token ends when that person is offboarded. */
   readonly credentialMadeBy?: string;
+  /** For `userpass`: when the user was created; 0 if unknown. The token is revoked with that user. */
+  readonly userCreatedAtMs?: number;
   /** Data for the checks at renewals. It is never shown, so it may contain a credential. */
   readonly subject?: string;
   /** The names of all groups of the person in the auth method. If absent, there are none. */

@@ -12,6 +12,7 @@ import type { Setting } from '../settings/setting.ts';
 import { isBound, withSteeringFields } from '../settings/setting-fields.ts';
 import { grantsPolicies, warningOfAbsent } from './absent-policies.ts';
 import type { AlsoNeeded } from './also-needed.ts';
+import type { RequireAsApproved } from './as-approved.ts';
 import type { ReadContext } from './contexts.ts';
 import type { GuardedAction } from './guarded-action.ts';
 import type { MessageSpec, OperationFace } from './operation.ts';
@@ -192,6 +193,8 @@ export interface Operation extends OperationFace {
    */
   readonly repeat: 'always' | 'by-id' | 'never';
   readonly setting: Setting | undefined;
+  /** For writes of an engine's data with versions. Settings need none. */
+  readonly requireAsApproved?: RequireAsApproved;
   readonly portClient:
     | ((c: PortClientContext, request: Payload) => PortClient | undefined)
     | undefined;

@@ -158,6 +158,9 @@ describe('tokens', () => {
     const child = tokens.find(({ parent }) => parent !== '' && parent !== root.id);
     const signed = proto([1, 1], [2, Buffer.alloc(32)], [3, proto([1, child.id], [2, 123_456])]);
     expect(await statusOf(to, root.id)).toBe(403);
+    // A login is older than its imported user.
+    const login = tokens.find(({ path }) => path === 'auth/people/login/ana');
+    expect(await statusOf(to, login.id)).toBe(200);
     expect(await statusOf(to, `hvs.${signed.toString('base64url')}`)).toBe(200);
 
     entries.delete(tokens.find(({ id }) => id === child.parent).storedAt);

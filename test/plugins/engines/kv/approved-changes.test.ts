@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { kv1Engine } from '../../../../src/plugins/engines/index.ts';
-import { messageJson } from '../../../../src/vault/index.ts';
+import { kv1Engine, transitEngine } from '../../../../src/plugins/engines/index.ts';
+import { managedKeys, messageJson, noHsms } from '../../../../src/vault/index.ts';
 import { json, startVault, type VaultFixture } from '../../../harness/vault.ts';
 import { approvalFor, rule, secretsOf } from './environments/shop.ts';
 
@@ -9,6 +9,9 @@ const WRITES = 'create update patch delete';
 const RULES =
   rule('*', `read ${WRITES}`, approvalFor(WRITES)).replace('secret/', 'one/') +
   rule('*', `read list ${WRITES}`) +
+  ['sys/policies/acl/team', 'auth/token/roles/team', 'transit/*']
+    .map((path) => rule('*', WRITES, approvalFor(WRITES)).replace('secret/*', path))
+    .join('') +
   rule('data/prod/*', `read ${WRITES}`, approvalFor(WRITES)) +
   rule('metadata/prod/*', `list ${WRITES}`, approvalFor('delete')) +
   rule(
@@ -24,7 +27,9 @@ const { at, put, data, planned } = secretsOf(() => v);
 const person = (entityAlias: string, policy: string) =>
   v.tokenWith(policy, { role: 'people', entityAlias });
 beforeAll(async () => {
-  v = await startVault({ plugins: [kv1Engine()] });
+  v = await startVault({ plugins: [kv1Engine(), transitEngine(managedKeys(noHsms))] });
+  await v.call('namespace.mount', { path: 'transit', type: 'transit' });
+  await v.call('transit.createKey', { mount: 'transit', name: 'team' });
   await v.call('token.putRole', { role: 'people', allowedEntityAliases: { items: ['*'] } });
   ana = await person('ana', RULES);
   lead = await person('lea', SEES);
@@ -111,6 +116,10 @@ describe('a request for approval', () => {
   });
 
   it.each([
+    ['kv.put', 'prod/put', { data: json({ n: 3 }) }],
+    ['kv.patch', 'prod/patched', { data: json({ n: 3 }) }],
+    ['kv.delete', 'prod/deleted', {}],
+    ['kv.deleteMetadata', 'prod/purged', {}],
     ['kv.rollback', 'prod/back', {}],
     ['kv.copy', 'dev/copied', { to: 'secret/prod/copied' }],
     ['kv.move', 'prod/moved', { to: 'secret/dev/moved' }],
@@ -120,6 +129,19 @@ describe('a request for approval', () => {
     await put(path, { n: 'unapproved' });
     expect(await apply(request)).toBe('kv.changed-since-preview');
     expect(await apply(await approved(operation, { ...at(path), ...fields }))).toBe('ok');
+  });
+
+  it.each([
+    ['policy.put', (n: number) => ({ name: 'team', policy: rule(`${n}`, 'read') })],
+    ['token.putRole', (n: number) => ({ role: 'team', tokenNumUses: n })],
+    ['transit.rotateKey', () => ({ mount: 'transit', name: 'team' })],
+  ] as const)('for %s is refused if its target has another version', async (operation, write) => {
+    const request = await approved(operation, write(1));
+    await v.call(operation, write(2));
+    await expect(v.call('approval.apply', request, { token: ana })).rejects.toThrow(
+      'has changed since approval was requested',
+    );
+    expect(await apply(await approved(operation, write(1)))).toBe('ok');
   });
 
   it('covers all steps of a large folder, but no secret that was added later', async () => {
@@ -165,7 +187,9 @@ describe('a request for approval', () => {
     expect(await table(request, 'path "one/*" { capabilities = ["read"] }')).toBe('add n 1');
     expect(await apply(request)).toBe('ok');
     const stale = await approved('kv1.copy', { ...secret, to: 'one/copy' });
+    const overwriting = await approved('kv1.put', write);
     await v.call('kv1.put', { ...secret, data: json({ n: 2 }) });
+    expect(await apply(overwriting)).toBe('kv.changed-since-preview');
     expect(await apply(stale)).toBe('kv.changed-since-preview');
     expect(await apply(await approved('kv1.move', { ...secret, to: 'one/moved' }))).toBe('ok');
     // The command line tries the engine with versions first, and needs this error to try the other.

@@ -3,8 +3,10 @@
  * `access.ts`), compares each item with it (`plan.ts`), decides what is safe (`rules.ts`), and only then writes
  * (`apply.ts`).
  */
+
 import { requireResponse, type VaultHttp } from '../../../../client/vault-http/index.ts';
 import { invalidRequest, type Payload, StrongroomError } from '../../../../lib/index.ts';
+import { amongMounts } from '../../../../vault/index.ts';
 import { isItemFailure } from '../../item-failure.ts';
 import { quotaCollections } from '../../settings/collections.ts';
 import type { Mounted } from '../../settings/mounts.ts';
@@ -60,7 +62,18 @@ async function exportNamespace(run: Run, plan: Plan, above: Rules | undefined): 
   const inner = await source.innerNames();
   const mounts = await planAll(plan, sides, inner);
   const own = run.isVerifying ? [] : await reachedContents(plan, sides);
-  const rules = new Rules({ plan, sides, accepted: run.accepted, ownContents: own, above });
+  const findMount = amongMounts(
+    mounts.map(({ at, isVersioned }) => ({ path: at, type: isVersioned ? 'kv' : '' })),
+    inner,
+  );
+  const rules = new Rules({
+    findMount,
+    plan,
+    sides,
+    accepted: run.accepted,
+    ownContents: own,
+    above,
+  });
   reportMissingFactors(plan, sides, mounts);
   if (run.isVerifying) {
     rules.reportCovering();
@@ -170,6 +183,7 @@ async function rulesAbove(
     plan: new Plan(source, target, false),
     sides: new Sides(new Access(readerOf(source)), access),
     accepted: run.accepted,
+    findMount: () => undefined,
     ownContents: [],
     above: await rulesAbove(run, source, target),
   });

@@ -12,6 +12,7 @@
  * The contents of engines arrive even if a policy of the target covers their paths, because the capabilities of its
  * holders don't change. The report names such policies.
  */
+import { deniesMoreThanInVault, type FindMount } from '../../../../vault/index.ts';
 import { joined } from '../exported-namespace.ts';
 import { aliasKey, type Entry, keyOf, POLICIES, type Token } from './access.ts';
 import { type Content, contentOf } from './own-contents.ts';
@@ -33,6 +34,8 @@ export interface RulesInput {
   readonly sides: Sides;
   /** The policies whose holders may gain access, as the operator has decided. */
   readonly accepted: ReadonlySet<string>;
+  /** Finds the exported mounts. */
+  readonly findMount: FindMount;
   readonly ownContents: readonly Content[];
   /** The rules of the target's namespace above, whose policies reach into this one. */
   readonly above: Rules | undefined;
@@ -153,6 +156,13 @@ export class Rules {
       return this.#unlessAccepted(
         name,
         `the target ignores a deny rule of "${name}" if its template has no value`,
+      );
+    const { findMount } = this.#input;
+    const lost = rules.find((rule) => isDeny(rule) && deniesMoreThanInVault(rule.path, findMount));
+    if (product !== 'strongroom' && lost !== undefined)
+      return this.#unlessAccepted(
+        name,
+        `the target takes the deny rule for "${lost.path}" in "${name}" literally`,
       );
     return undefined;
   }

@@ -1,11 +1,33 @@
-import { StrongroomError } from '../../../../lib/index.ts';
-import { pathSegments, type SecretRef, type StorageTransaction } from '../../../../vault/index.ts';
+import {
+  type Operation,
+  pathSegments,
+  requireUnchanged,
+  type SecretRef,
+  type StorageTransaction,
+} from '../../../../vault/index.ts';
 import { SECRET } from '../../kv1/plain-secret.ts';
 import { kinds } from '../secret.ts';
 
+/** The paths of the writes that change one secret. Those of KV 1 have no step. */
+const OF_ONE_SECRET =
+  /^\{mount\}\/(?:(?:data|metadata|delete|undelete|destroy|import)\/)?\{path\}$/;
+
+/** Binds the approved writes of a secret to its version. Those of a folder check each of its secrets themselves. */
+export function boundToVersions(operations: readonly Operation[]): readonly Operation[] {
+  const check: Operation['requireAsApproved'] = (storage, mount, { path }, revision) => {
+    if (typeof path === 'string' && path !== '' && !path.endsWith('/'))
+      requireAsApproved(storage, { mount, path }, revision);
+  };
+  return operations.map((operation) =>
+    OF_ONE_SECRET.test(operation.pathTemplate)
+      ? { ...operation, requireAsApproved: check }
+      : operation,
+  );
+}
+
 /**
- * For a request that names stored data instead of containing it, such as a copy or a rollback. Without this check, the
- * requester could replace that data after the approval.
+ * Checks the target of an approved request, or a secret that it names instead of containing it, such as the source of a
+ * copy, which the requester could replace after the approval.
  * @throws StrongroomError `kv.changed-since-preview`
  */
 export function requireAsApproved(
@@ -15,13 +37,6 @@ export function requireAsApproved(
 ): void {
   if (approvedRevision === undefined) return;
   const area = mount.area(mount.type === 'kv' ? kinds.metadata : SECRET);
-  // A request from a later revision was restored from another cluster, whose revisions say nothing here.
-  const isComparable = approvedRevision <= storage.revision;
-  if (isComparable && storage.revisionOf(area, pathSegments(path, 'path')) <= approvedRevision)
-    return;
-  throw new StrongroomError(
-    'kv.changed-since-preview',
-    'Cannot apply the request: the secret has changed since approval was requested',
-    { details: { next: 'request approval again' } },
-  );
+  const secret = { area, path: pathSegments(path, 'path'), what: 'secret' };
+  requireUnchanged(storage, secret, approvedRevision, 'kv.changed-since-preview');
 }

@@ -2,7 +2,7 @@
 // no more than a plain request would, and leaves a trace in the audit log. The import rules keep features from the
 // stored records.
 export { checkData, MAX_VERSIONS_MAX } from '../secret.ts';
-export { requireAsApproved } from './as-approved.ts';
+export { boundToVersions, requireAsApproved } from './as-approved.ts';
 export { carryOne } from './carry-one.ts';
 export type { Carry, Carrying } from './carry-rights.ts';
 export { listSecrets } from './list-secrets.ts';

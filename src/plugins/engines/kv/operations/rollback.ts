@@ -1,5 +1,5 @@
 import { defineOperation, isProtected } from '../../../../vault/index.ts';
-import { requireAsApproved, versionToRestore, writeSecret } from '../guarded/index.ts';
+import { versionToRestore, writeSecret } from '../guarded/index.ts';
 import * as messages from '../messages.ts';
 
 /** It doesn't depend on the values, because the caller may not be allowed to compare them. */
@@ -18,7 +18,6 @@ export const rollback = defineOperation({
   run: {
     kind: 'write',
     handle(c, { path, version, cas }) {
-      requireAsApproved(c.storage, { mount: c.mount, path }, c.approvedRevision);
       const { content, rotated } = versionToRestore(c, { mount: c.mount, path }, version);
       // This satisfies `cas_required` as `vault kv rollback` does, which also reads the current version itself.
       const written = writeSecret(c, path, { content, cas, suppliesCas: true });

@@ -1,0 +1,38 @@
+/**
+ * An approved write is bound to the version that was there when it was requested. Otherwise it would overwrite what
+ * its approvers have never seen.
+ */
+import type { Payload } from '../../../lib/index.ts';
+import type { MountRef } from '../../records/mount-record.ts';
+import type { RecordArea, StorageTransaction } from '../../storage/storage.ts';
+import { pluginError } from '../plugin-errors.ts';
+
+/** Checks the target of an approved write in an engine. @throws StrongroomError */
+export type RequireAsApproved = (
+  storage: StorageTransaction,
+  mount: MountRef,
+  request: Payload,
+  approvedRevision: number,
+) => void;
+
+/** Refuses a request if a record was written after approval was requested. @throws StrongroomError with `code` */
+export function requireUnchanged(
+  storage: StorageTransaction,
+  {
+    area,
+    path,
+    what,
+  }: { readonly area: RecordArea; readonly path: readonly string[]; readonly what: string },
+  approvedRevision: number | undefined,
+  code = 'approval.not-possible',
+): void {
+  if (approvedRevision === undefined) return;
+  // A request from a later revision was restored from another cluster, whose revisions say nothing here.
+  const isComparable = approvedRevision <= storage.revision;
+  if (isComparable && storage.revisionOf(area, path) <= approvedRevision) return;
+  throw pluginError(
+    code,
+    `Cannot apply the request: the ${what} has changed since approval was requested`,
+    { details: { next: 'request approval again' } },
+  );
+}

@@ -1,0 +1,121 @@
+/**
+ * A rule that allows something and matches nothing is noticed at once. One that denies and matches nothing is a silent
+ * leak, so it also denies the paths that it plainly means.
+ */
+import { eachInSteps, type Steps } from '../../lib/index.ts';
+import type { PolicyRule } from './policy-rule.ts';
+
+/** Finds the mount that contains a path. For a path in a namespace below without one, it is that namespace. */
+export type FindMount = (
+  path: string,
+) => { readonly mount: string; readonly type?: string | undefined } | undefined;
+
+/** The segments between a mount of KV 2 and the path of a secret. */
+export const KV_STEPS: readonly string[] = [
+  'copy',
+  'data',
+  'delete',
+  'destroy',
+  'detailed-metadata',
+  'import',
+  'link-permissions',
+  'linked-fields',
+  'links',
+  'metadata',
+  'move',
+  'promote',
+  'rotate',
+  'rotation',
+  'subkeys',
+  'undelete',
+  'undo-promotion',
+];
+
+export function amongMounts(
+  mounts: readonly { readonly path: string; readonly type: string }[],
+  namespaces: readonly string[] = [],
+): FindMount {
+  const types = new Map<string, string | undefined>([
+    ...namespaces.map((path) => [path, undefined] as const),
+    ...mounts.map(({ path, type }) => [path, type] as const),
+  ]);
+  const charsMax = [...types.keys()].reduce((most, path) => Math.max(most, path.length), 0);
+  return (path) => {
+    const parts = path.slice(0, charsMax + 1).split('/');
+    const prefixes = parts.map((_, at) => parts.slice(0, at + 1).join('/'));
+    const mount = prefixes.find((prefix) => types.has(prefix));
+    return mount === undefined ? undefined : { mount, type: types.get(mount) };
+  };
+}
+
+/** The rules, followed by those that their denials mean. */
+export function* withMeantDenials(
+  rules: readonly PolicyRule[],
+  find: FindMount,
+): Steps<readonly PolicyRule[]> {
+  const all = [...rules];
+  yield* eachInSteps(rules, (rule) => {
+    for (const path of meantPaths(rule, find)) all.push({ ...rule, path });
+  });
+  return all;
+}
+
+/** The paths that a denial would have if it were written correctly. It has none if it is. */
+export function meantPaths({ path, capabilities }: PolicyRule, find: FindMount): readonly string[] {
+  if (!capabilities.includes('deny')) return [];
+  const spelled = respelled(path);
+  const bare = spelled.startsWith('v1/') && !find(spelled) ? spelled.slice(3) : spelled;
+  const found = find(bare) ?? find(bare.toLowerCase());
+  const mounted = found === undefined ? bare : found.mount + bare.slice(found.mount.length);
+  const inside = found?.type === 'kv' ? inKv(mounted.slice(found.mount.length + 1)) : [];
+  const meant = inside.length === 0 ? [mounted] : inside.map((rest) => `${found?.mount}/${rest}`);
+  return meant.filter((one) => one !== path);
+}
+
+/** Whether a denial of this path means more here than in Vault. */
+export function deniesMoreThanInVault(path: string, find: FindMount): boolean {
+  const rule: PolicyRule = { path: path.replace(/^\//, ''), capabilities: ['deny'] };
+  return isGlobDenial(rule) || meantPaths(rule, find).length > 0;
+}
+
+/** Whether a denial has a "*" before its end. */
+export function isGlobDenial({ path, capabilities }: PolicyRule): boolean {
+  return capabilities.includes('deny') && path.slice(0, -1).includes('*');
+}
+
+/** Matches a path in which each "*" stands for any text, and "+" for one segment. */
+export function globPattern(path: string): RegExp {
+  const escaped = path
+    .split('/')
+    .map((part) => (part === '+' ? '[^/]{0,}' : part.replace(/[.+?^${}()|[\]\\]/g, '\\$&')));
+  const [first, ...between] = escaped.join('/').split('*');
+  const last = between.pop();
+  // The earliest match of each piece is enough. A lookahead never gives it up, so no pattern takes exponential time.
+  const pieces = between.map((piece, at) => `(?=(.*?${piece}))(?:\\${at + 1})`);
+  return new RegExp(`^${first}${pieces.join('')}${last === undefined ? '' : `.*${last}`}$`, 's');
+}
+
+/** Removes what no path of a request has: spaces around it, empty and "." segments, and the encoding of a URL. */
+function respelled(path: string): string {
+  return path
+    .trim()
+    .replace(/(?:%[\da-f]{2})+/gi, (text) =>
+      Buffer.from(text.replaceAll('%', ''), 'hex').toString(),
+    )
+    .replace(/(?<=^|\/)\.?\//g, '');
+}
+
+/** The paths in a mount of KV 2 for one that names secrets directly. */
+function inKv(inside: string): readonly string[] {
+  const [step = '', ...rest] = inside.split('/');
+  const [start = '', afterGlob] = step.split('*');
+  const isMatched =
+    afterGlob === undefined
+      ? step === '+' || KV_STEPS.includes(step)
+      : start === '' || (inside === `${start}*` && KV_STEPS.some((one) => one.startsWith(start)));
+  if (isMatched || inside === '' || inside === 'config') return [];
+  const folded = KV_STEPS.includes(step.toLowerCase())
+    ? [[step.toLowerCase(), ...rest].join('/')]
+    : [];
+  return [...KV_STEPS.map((one) => `${one}/${inside}`), ...folded];
+}
