@@ -103,7 +103,7 @@ export {
   loadNative,
   nativeFault,
 } from './native-code.ts';
-export { nearestWord, unknownWord } from './nearest-word.ts';
+export { editDistance, nearestWord, unknownWord } from './nearest-word.ts';
 export { addressOfPeer, isNetwork, Networks, type OwnIdentity, type Reach } from './networks.ts';
 export { type Notice, noticeIn, type OnNotice, outageAgeMs, reportNotice } from './notice.ts';
 export { NumberMap } from './number-map.ts';

@@ -273,9 +273,9 @@ describe('scripts that call vault', () => {
 
   it('get a warning about an ignored field, also for an empty response', async () => {
     await vault('auth enable userpass');
-    const written = await vault('write auth/userpass/users/eve password=pw polices=app');
+    const written = await vault('write auth/userpass/users/eve password=pw team=app');
     expect(written.out).toMatch(/^Success!/);
-    expect(written.err).toContain('ignored these unrecognized parameters: [polices]');
+    expect(written.err).toContain('ignored these unrecognized parameters: [team]');
   });
 
   it('remove custom metadata from a secret', async () => {

@@ -42,8 +42,6 @@ export function batchReadRoute(answer: HttpResponder['answer']): DirectRoute {
     template: 'sys/batch-read',
     isOpen: true,
     async respond(call) {
-      if (call.wrapMs !== undefined)
-        throw new HttpFault(400, 'a batch cannot be wrapped: request each secret separately');
       const { login, paths, wantsToken } = requestIn(call);
       // An unauthenticated client must not turn one request into many.
       if (login === undefined && (call.token ?? '') === '') await requireAccess(call);

@@ -34,7 +34,7 @@ import {
   unsupported,
 } from './failure.ts';
 import { needlessHeader, refuseUnread } from './fields/unread-fields.ts';
-import { warningHeaders, withWarnings } from './fields/warnings.ts';
+import { warningHeaders, withAllWarnings, withWarnings } from './fields/warnings.ts';
 import { callerOf, namespaceHeader, stateHeader } from './headers.ts';
 import { type DirectRoute, HttpCall, type HttpCallDeps } from './http-call.ts';
 import {
@@ -321,6 +321,9 @@ export class HttpDispatcher implements HttpResponder {
       requireLookedUp(location);
       return this.#missing(path, mounted);
     }
+    // A policy that requires wrapping is satisfied by the header alone.
+    if (call.wrapMs !== undefined && 'respond' in found.route && found.route.wraps !== true)
+      throw new HttpFault(400, 'the response of this path cannot be wrapped');
     if (hasBody && request.body.length > 0) await requireReadable(call);
     if ('isHint' in route && route.isHint === true && mounted === undefined) {
       await requireAccess(call);
@@ -345,12 +348,13 @@ export class HttpDispatcher implements HttpResponder {
       const approved = await approvedReply(reply.approved, { vault, routes: this.#routes });
       response = envelopeResponse(approved.reply, approved.verb, requestId);
     } else {
-      const warned = reply && withWarnings(reply, call);
+      const warned = call.isFromGoLibrary
+        ? withAllWarnings(reply, call, headerWarnings)
+        : reply && withWarnings(reply, call);
       // As in Vault, responses of paths that need no token have no `mount_type`.
       const mountType = call.isOpen ? '' : mountTypeAt(location.path, location.mounted);
       response = envelopeResponse(warned, content.verb, requestId, mountType);
-      // Warnings alone are no secret, and the caller may have no right to wrap them.
-      if (warned !== undefined && call.wrapMs !== undefined && headerWarnings === undefined)
+      if (warned !== undefined && call.wrapMs !== undefined)
         response = await this.#wrapped(call, call.wrapMs, warned, response);
     }
     const added = namespaceHeader(request);
@@ -369,7 +373,7 @@ export class HttpDispatcher implements HttpResponder {
   ): Promise<HttpResponse> {
     if (reply.raw !== undefined)
       throw new HttpFault(400, 'a response that is not JSON cannot be wrapped');
-    if (!isWrappable(reply, plain)) return plain;
+    if (!isWrappable(reply, plain, call.isOpen)) return plain;
     const { caller, location } = call.parts;
     // After a login, the only token is the one in the response.
     const owner = { ...caller, token: caller.token ?? reply.auth?.client_token };

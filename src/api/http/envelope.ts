@@ -74,20 +74,18 @@ export function withState(
 }
 
 /**
- * Only answers with an envelope can be wrapped. The others contain no secrets, except for `sys/init`, which is shown
- * once.
+ * Whether a response has something to wrap. Its status doesn't matter, because a batch that partly failed has results.
+ * @param isOpen whether the path needs no token. No policy applies to those, and clients need their bare responses.
  */
-export function isWrappable(reply: Reply, { status }: HttpResponse): boolean {
-  return (
-    status === 200 &&
-    reply.bare === undefined &&
-    reply.raw === undefined &&
-    reply.wrapInfo === undefined
-  );
+export function isWrappable(reply: Reply, plain: HttpResponse, isOpen: boolean): boolean {
+  if (reply.bare !== undefined) return !isOpen && plain.status === 200;
+  // An empty list has become "not found".
+  const isSent = plain.status === (reply.status ?? 200);
+  return isSent && Boolean(reply.data ?? reply.auth ?? reply.leaseId);
 }
 
 /**
- * Replaces a response by a wrapping token.
+ * Replaces a response by a wrapping token. The status and the warnings stay, so that the sender notices a failure.
  * @param store stores the response in the vault.
  * @param formed puts the wrapping token into the form that the client wants.
  */
@@ -102,7 +100,9 @@ export async function wrappedResponse(
   // The accessor of a wrapped secret id is returned, so that its creator can still revoke it.
   const { secret_id_accessor: ofSecret } = (reply.data ?? {}) as { secret_id_accessor?: string };
   const accessor = reply.auth?.accessor ?? ofSecret;
-  return envelopeResponse({ wrapInfo: formed(wrapInfoOf(wrapped, accessor)) }, 'read', '');
+  const wrapInfo = formed(wrapInfoOf(wrapped, accessor));
+  const { warnings = [] } = reply;
+  return envelopeResponse({ status: plain.status, wrapInfo, warnings }, 'read', '');
 }
 
 function isEmptyList(data: Json): boolean {

@@ -34,6 +34,8 @@ export interface DirectRoute
   readonly awaitsEvents?: boolean;
   /** Followers redirect the client to the leader, because a stream can't be forwarded. */
   readonly isOfLeader?: boolean;
+  /** Whether the route wraps its response on request. Otherwise such a request is refused. */
+  readonly wraps?: boolean;
   respond(call: HttpCall): Promise<HttpResponse>;
 }
 

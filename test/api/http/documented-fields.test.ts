@@ -166,7 +166,8 @@ it('no field of a response is refused when a tool writes it back', async () => {
     // These store no settings, or have a response of their own form.
     if (
       route.type === 'kv1' ||
-      /^(?:auth\/token\/lookup|sys\/(?:auth|mounts)\/)/.test(route.template)
+      /^(?:auth\/token\/lookup|sys\/(?:auth|mounts)\/)/.test(route.template) ||
+      /^sys\/(?:bookmarks|config\/consistency|rekey\/verify)$/.test(route.template)
     )
       continue;
     const shown = Object.entries(response).flatMap(([field, spec]) =>
@@ -190,6 +191,11 @@ describe('a field that Vault does not know either', () => {
     [role, { token_bound_cidr: '10.0.0.0/8' }, 'did you mean token_bound_cidrs?'],
     [role, { tokenBoundCidrs: ['10.0.0.0/8'] }, 'did you mean token_bound_cidrs?'],
     [role, { secret_id_tll: '1h' }, 'did you mean secret_id_ttl?'],
+    [role, { polices: 'reader' }, 'did you mean policies?'],
+    [role, { policy: 'reader' }, 'did you mean policies?'],
+    [role, { tokenType: 'batch' }, 'did you mean token_type?'],
+    ['POST /v1/auth/token/create', { renewabel: false }, 'did you mean renewable?'],
+    ['POST /v1/secret/data/a', { data: {}, option: { cas: 0 } }, 'did you mean options?'],
     [role, { allowed_networks: '10.0.0.0/8' }, '?help=1'],
     ['POST /v1/auth/token/create', { num_use: 1 }, 'did you mean num_uses?'],
     [
@@ -202,14 +208,17 @@ describe('a field that Vault does not know either', () => {
       { user_lockout_config: { threshold: 2 } },
       'user_lockout_config.threshold',
     ],
-  ])('is refused if it looks like a restriction: %s %j', async (line, body, help) => {
-    const { revision } = http.vault.store;
-    expect(await http.ask(line, body)).toMatchObject({
-      status: 400,
-      text: expect.stringContaining(help),
-    });
-    expect(http.vault.store.revision).toBe(revision);
-  });
+  ])(
+    'is refused if it is misspelt, or looks like a restriction: %s %j',
+    async (line, body, help) => {
+      const { revision } = http.vault.store;
+      expect(await http.ask(line, body)).toMatchObject({
+        status: 400,
+        text: expect.stringContaining(help),
+      });
+      expect(http.vault.store.revision).toBe(revision);
+    },
+  );
 
   it('otherwise changes nothing about the status, and is named in a warning', async () => {
     const response = await http.ask(role, {
@@ -221,6 +230,11 @@ describe('a field that Vault does not know either', () => {
       204,
       'Endpoint ignored these unrecognized parameters: [comment mount_point token_bound_cidr]',
     ]);
+  });
+
+  it('is refused in a query, instead of returning another version', async () => {
+    await http.ask('POST /v1/secret/data/versioned', { data: {} });
+    expect((await http.ask('GET /v1/secret/data/versioned?verison=2')).status).toBe(400);
   });
 
   it('tells a caller without permission nothing', async () => {
@@ -277,5 +291,22 @@ describe('a response with nothing but warnings', () => {
       token_policies: 'later',
     });
     expect([response.status, warningOf(response)]).toEqual([204, 'Policy "later" does not exist']);
+  });
+
+  const go = { 'x-vault-request': 'true', 'user-agent': 'Go-http-client/2.0' };
+
+  it("has all of them in its body for Vault's CLI, which prints no header", async () => {
+    const at = 'POST /v1/auth/approle/role/early';
+    const { status, json } = await http.ask(at, { token_policies: 'later', team: 'a' }, go);
+    expect([status, json.warnings]).toEqual([
+      200,
+      ['Endpoint ignored these unrecognized parameters: [team]', 'Policy "later" does not exist'],
+    ]);
+    expect((await http.ask(at, { token_policies: 'default' }, go)).status).toBe(204);
+  });
+
+  it('has no body where Terraform would take that for a new entity', async () => {
+    const write = () => http.ask('POST /v1/identity/entity', { name: 'ann', team: 'a' }, go);
+    expect([(await write()).status, (await write()).status]).toEqual([200, 204]);
   });
 });

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { plugins } from '../../../src/server/plugins.ts';
 import { aLeader } from '../fixture.ts';
 import { type HttpVault, startHttpVault, warningOf } from './http-vault.ts';
 
@@ -376,6 +377,27 @@ describe('an answer that is wrapped', () => {
     };
     const found = await Promise.all(['', '0', '59s', '1m', '600', '601s'].map(statusOf));
     expect(found).toEqual([403, 403, 403, 200, 200, 403]);
+  });
+
+  it('keeps the status of a batch that partly failed, and hides its results', async () => {
+    await using own = await startHttpVault(plugins().filter(({ type }) => type === 'transit'));
+    await own.ask('POST /v1/sys/mounts/transit', { type: 'transit' });
+    const plaintext = btoa('the secret');
+    const { ciphertext } = (await own.ask('POST /v1/transit/encrypt/k', { plaintext })).json.data;
+    const batch = { batch_input: [{ ciphertext }, { ciphertext: 'vault:v1:AAAA' }] };
+    const sent = await own.ask('POST /v1/transit/decrypt/k', batch, { 'x-vault-wrap-ttl': '60' });
+    expect([sent.status, sent.text]).toEqual([400, expect.not.stringContaining(plaintext)]);
+    const { token } = sent.json.wrap_info;
+    expect((await own.ask('POST /v1/sys/wrapping/unwrap', { token })).text).toContain(plaintext);
+  });
+
+  it('includes the metadata of a deleted version and responses without an envelope', async () => {
+    await http.ask('POST /v1/secret/data/gone', { data: {} });
+    await http.ask('DELETE /v1/secret/data/gone');
+    const hidden = { data: null, wrap_info: { ttl: 300 } };
+    expect(await wrapped('GET /v1/secret/data/gone')).toMatchObject({ status: 404, json: hidden });
+    expect(await wrapped('GET /v1/secret/data/a?help=1')).toMatchObject({ json: hidden });
+    expect((await wrapped('LIST /v1/secret/metadata/none')).json).toEqual(NOTHING);
   });
 
   it('is never sent unwrapped if wrapping fails', async () => {

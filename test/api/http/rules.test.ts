@@ -202,9 +202,9 @@ describe('a request', () => {
   });
 
   it('gets a warning about parameters that had no effect', async () => {
-    const body = { data: { a: '1' }, dta: 1, path: 'b', options: null };
+    const body = { data: { a: '1' }, note: 1, path: 'b', options: null };
     expect((await http.ask('POST /v1/secret/data/a', body)).json.warnings).toEqual([
-      'Endpoint ignored these unrecognized parameters: [dta]',
+      'Endpoint ignored these unrecognized parameters: [note]',
       "Endpoint replaced the value of these parameters with the values captured from the endpoint's path: [path]",
     ]);
     expect((await http.ask('POST /v1/secret/data/a', { data: {} })).json.warnings).toBeNull();

@@ -46,7 +46,7 @@ export function consoleRoutes(
     apiRoute('/ui/api/call/console.settings', async (call) =>
       (await import('./settings/describe-settings.ts')).describeSettings(call),
     ),
-    apiRoute('/ui/api/call/{operation}', callOperation),
+    { ...apiRoute('/ui/api/call/{operation}', callOperation), wraps: true },
     {
       ...apiRoute('/ui/api/next/{operation}', new NextResponses().answer),
       isStream: true,

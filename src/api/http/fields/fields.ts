@@ -15,6 +15,8 @@ export interface UnreadField {
   readonly value: unknown;
   /** Returns the names that were read beside it. */
   readonly known: () => readonly string[];
+  /** Returns those of them that were not sent. */
+  readonly omitted: () => readonly string[];
 }
 
 /** Integers as Go parses them, except that a leading 0 doesn't mean octal. */
@@ -100,7 +102,8 @@ export class Fields {
     for (const [name, text] of this.#members) {
       if (this.#looked.has(name) || text === 'null') continue;
       const known = () => [...this.#looked].map((one) => prefix + one);
-      unread.push({ name: prefix + name, value: JSON.parse(text), known });
+      const omitted = () => known().filter((one) => !this.#members.has(one.slice(prefix.length)));
+      unread.push({ name: prefix + name, value: JSON.parse(text), known, omitted });
     }
     for (const [name, inner] of this.#inner ?? [])
       unread.push(...inner.#unread(`${prefix}${name}.`));

@@ -1,4 +1,4 @@
-import { durationMs, invalidRequest, nearestWord } from '../../../lib/index.ts';
+import { durationMs, editDistance, invalidRequest, nearestWord } from '../../../lib/index.ts';
 import type { Route } from '../route.ts';
 import type { Fields, UnreadField } from './fields.ts';
 import { HARMLESS_FIELDS } from './harmless-fields.ts';
@@ -21,7 +21,7 @@ const RESTRICTING =
 const PROTECTING =
   /(?:^|[_.])(?:ttl|period|no_default|required?|deny|disabled?|audience|issuer|tls|ca|bind|renewable|wrap|environment|region|namespace)(?:_|$)/;
 
-/** Shorter names are too similar to each other to tell a mistake from another word. */
+/** Shorter names are too similar to each other to tell several slips from another word. */
 const MISSPELT_LENGTH_MIN = 6;
 /** Limits on the search for similar names, which callers without a token can cause. */
 const MISSPELT_LENGTH_MAX = 64;
@@ -29,8 +29,8 @@ const COMPARED_MAX = 32;
 
 /**
  * Decides about the fields that a route has not read. A field that asks for something is refused if Vault would obey it,
- * unless it is listed as harmless. A field that Vault doesn't know either is refused if it looks like a restriction.
- * All others only cause a warning.
+ * unless it is listed as harmless. A field that Vault doesn't know either is refused if it is a near miss of a known
+ * one, or looks like a restriction. All others only cause a warning.
  *
  * @param path the parts of the request's path, which replace fields of the same name.
  * @throws StrongroomError `request.invalid`
@@ -40,13 +40,18 @@ export function refuseUnread(route: Place, fields: Fields, path: object): void {
   let compared = 0;
   for (const field of fields.unread) {
     const { name, value } = field;
-    if (isEmpty(value) || Object.hasOwn(path, name) || isRepetition(field, fields)) continue;
+    if (Object.hasOwn(path, name) || isRepetition(field, fields)) continue;
     const listing = listingOf(route, name);
     if (listing !== undefined) {
-      if (listing.isHarmless || listing.usual.some((usual) => isSame(value, usual))) continue;
+      if (listing.isHarmless || isEmpty(value)) continue;
+      if (listing.usual.some((usual) => isSame(value, usual))) continue;
       throw invalidRequest(`${name} is not supported: ${listing.why}`);
     }
-    if (isSetting) refuseRestriction(field, compared++ < COMPARED_MAX);
+    // Other names are not repeated in an error, because they may be a secret that was sent in the wrong place.
+    if (isBlank(value) || name.length > MISSPELT_LENGTH_MAX || !/^[\w.-]+$/.test(name)) continue;
+    const isCompared = compared++ < COMPARED_MAX;
+    if (isCompared) refuseNearMiss(field);
+    if (isSetting && !isEmpty(value)) refuseRestriction(field, isCompared);
   }
 }
 
@@ -74,9 +79,31 @@ function isRepetition({ name, value, known }: UnreadField, fields: Fields): bool
   return known().includes(`token_${name}`) && fields.value(`token_${name}`) === value;
 }
 
+/**
+ * Refuses a name that is one slip away from a field that the request lacks. That includes the values false and 0, because
+ * they often switch off a default. Clients that send two spellings for two versions of Vault pass.
+ */
+function refuseNearMiss({ name, omitted }: UnreadField): void {
+  const meant = omitted().find((known) => isNearMiss(name, known));
+  if (meant !== undefined) throw invalidRequest(`unknown field "${name}": did you mean ${meant}?`);
+}
+
+function isNearMiss(name: string, known: string): boolean {
+  // Names of two letters are close to many others.
+  if (Math.min(name.length, known.length) > 2 && editDistance(name, known) <= 1) return true;
+  const slipsMax = name.length >= MISSPELT_LENGTH_MIN ? 1 : 0;
+  return editDistance(stemOf(name), stemOf(known)) <= slipsMax;
+}
+
+/** A name in the singular, without case and separators. */
+function stemOf(name: string): string {
+  return name
+    .toLowerCase()
+    .replace(/[_-]|(?<!ie)s$/g, '')
+    .replace(/ies$/, 'y');
+}
+
 function refuseRestriction({ name, known }: UnreadField, isCompared: boolean): void {
-  // Other names are not repeated in an error, because they may be a secret that was sent in the wrong place.
-  if (name.length > MISSPELT_LENGTH_MAX || !/^[\w.-]+$/.test(name)) return;
   const meant =
     isCompared && name.length >= MISSPELT_LENGTH_MIN ? nearestWord(name, known()) : undefined;
   const isRestriction =
@@ -96,8 +123,14 @@ function snakeCase(name: string): string {
 
 /** Whether a value asks for nothing. Clients send such values for all fields that their user has not set. */
 function isEmpty(value: unknown): boolean {
-  if (typeof value === 'string') return /^(?:|0[smh]?|false|\[\]|\{\})$/i.test(value);
-  if (typeof value !== 'object' || value === null) return !value;
+  return (
+    isBlank(value) || (typeof value !== 'object' && /^(?:0[smh]?|false)$/i.test(String(value)))
+  );
+}
+
+function isBlank(value: unknown): boolean {
+  if (typeof value === 'string') return /^(?:|\[\]|\{\})$/.test(value);
+  if (typeof value !== 'object' || value === null) return false;
   return Array.isArray(value)
     ? value.every((item) => item === '')
     : Object.keys(value).length === 0;

@@ -6,6 +6,7 @@ import {
   UNPROTECTED,
   UNTESTED_PASSWORD,
 } from '../../../vault/index.ts';
+import type { HttpCall } from '../http-call.ts';
 import type { Reply } from '../route.ts';
 import type { Fields } from './fields.ts';
 
@@ -57,6 +58,31 @@ export function withWarnings(reply: Reply, call: WarnedCall): Reply {
   const warnings = warningsOf(call);
   if (warnings.length === 0) return reply;
   return { ...reply, warnings: [...(reply.warnings ?? []), ...warnings] };
+}
+
+/**
+ * Puts the warnings that other clients get in a header into the body, too. This is for Vault's Go library, because Vault's
+ * CLI prints only the body, and the library treats the statuses 200 and 204 alike.
+ */
+export function withAllWarnings(
+  reply: Reply | undefined,
+  call: HttpCall,
+  headerWarnings: readonly string[] = [],
+): Reply | undefined {
+  if (reply === undefined && !mayHaveBody(call)) return undefined;
+  const warned = withWarnings(reply ?? {}, call);
+  const warnings = [
+    ...new Set(
+      [...(warned.warnings ?? []), ...headerWarnings, call.scope.notes?.warning ?? []].flat(),
+    ),
+  ];
+  return warnings.length === 0 ? reply : { ...warned, warnings };
+}
+
+/** An empty reply to a read means "not found". Terraform takes any body from these two paths for a new object. */
+function mayHaveBody({ parts }: HttpCall): boolean {
+  const isWrite = ['write', 'patch', 'delete'].includes(parts.content.verb);
+  return isWrite && !/^identity\/(?:entity|group)$/.test(parts.location.path);
 }
 
 /** The warnings of a response without data, as a header. Unknown fields cause no body, as in Vault. */
