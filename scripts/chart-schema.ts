@@ -1,7 +1,7 @@
 /**
  * The schema of the chart's values, from `values.yaml` and the schemas of a node's configuration and a cluster file.
- * Helm enforces `values.schema.json`, which therefore restricts only `cluster`: files of earlier releases may contain
- * anything else. Templates can't read that file, so they name unknown values with the help of `known-values.json`.
+ * Helm enforces `values.schema.json`, which restricts only `cluster`. The templates refuse other unknown values with the
+ * help of `known-values.json`, because only they can tell whether a parent chart shares its global values.
  */
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';

@@ -75,11 +75,11 @@ describe.runIf(hasHelm)("the chart's pods", () => {
     const valuesWith = (log: object) => ({
       server: { ha: { replicas: 1 }, seal: [pods.slot], config: { log } },
     });
-    await pods.apply(valuesWith({ levle: 'info' }));
+    await pods.apply(valuesWith({ level: 'loud' }));
     await pods.create(A);
     expect(await pods.node(A).ended()).toMatchObject({
       status: 1,
-      err: expect.stringContaining('levle'),
+      err: expect.stringContaining('log.level'),
     });
     await pods.apply(valuesWith({ level: 'info' }));
     pods.restart(A);
@@ -88,7 +88,7 @@ describe.runIf(hasHelm)("the chart's pods", () => {
     pods.node(A).terminate();
     expect(await pods.node(A).ended()).toMatchObject({ status: 0 });
     await pods.create(A);
-    await pods.apply(valuesWith({ levle: 'info' }));
+    await pods.apply(valuesWith({ level: 'loud' }));
     await pods.node(A).kill();
     pods.restart(A);
     await write(pods, A);

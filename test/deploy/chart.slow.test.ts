@@ -20,7 +20,7 @@ import type { Thing } from '../harness/kubernetes/places.ts';
 import { clusterFileOfPage, samplesIn } from '../harness/production/manual.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
-const chartWith = (server: Thing) => helmTemplate({ valuesVersion: 2, server });
+const chartWith = (server: Thing) => helmTemplate({ server });
 const podWith = (server: Thing) => objectIn(chartWith(server), 'StatefulSet').spec.template;
 const notesWith = (values: Thing) =>
   helm(['install', 'strongroom', CHART, '--dry-run=client'], values).split('NOTES:')[1];
@@ -142,7 +142,6 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
 
   it('refers only to its own objects', () => {
     const all = helmTemplate({
-      valuesVersion: 2,
       server: { auditStorage: { enabled: true }, ingress: { enabled: true } },
       serverTelemetry: { serviceMonitor: { enabled: true } },
     });
@@ -186,9 +185,7 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
       initContainers: [{ name: 'configure' }, { name: 'first' }],
       containers: [{ securityContext: { runAsGroup: 7, readOnlyRootFilesystem: true } }, client],
     });
-    expect(
-      JSON.stringify(helmTemplate({ valuesVersion: 2, global: { openshift: true } })),
-    ).not.toContain('10001');
+    expect(JSON.stringify(helmTemplate({ global: { openshift: true } }))).not.toContain('10001');
   });
 
   it('merges settings into its own, and refuses those that would break the pods', () => {
@@ -280,7 +277,7 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
     expect(() => helmTemplate(values, { release: 'east' })).toThrow(words);
   });
 
-  it('names unknown values without a cluster file, and still installs', () => {
+  it('refuses unknown values, and so does the other chart', () => {
     const values = {
       ui: { enabled: true },
       server: {
@@ -292,38 +289,33 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
       },
     };
     const unknown = 'server.backups, server.config.log.levle, server.seal.pin, ui';
-    expect(notesWith(values)).toContain(`does not know these values: ${unknown}\n`);
-    expect(objectIn(helmTemplate(values), 'ConfigMap').metadata.annotations).toEqual({
-      'strongroom/unknown-values': unknown,
-    });
-    expect(notesWith({})).not.toContain('WARNING');
+    expect(() => helmTemplate(values)).toThrow(`does not know these values: ${unknown}\n`);
+    const chart = 'deploy/kubernetes/secrets-chart';
+    expect(() => helmTemplate({ vault: { adress: 'a:8200' } }, { chart })).toThrow('adress');
   });
 
-  it('ignores and names the values that 0.3.0 ignored, unless the file opts in', () => {
-    const containers = [{ name: 'hsm', image: 'hsm' }];
-    const values = {
-      global: { openshift: true },
-      server: {
-        auditStorage: { enabled: true },
-        extraContainers: containers,
-        extraInitContainers: containers,
-        ingress: { enabled: true },
-        joinKeySecret: 'join',
-        statefulSet: { securityContext: { pod: { runAsUser: 7 } } },
-        updateStrategyType: 'OnDelete',
-      },
-      serverTelemetry: { serviceMonitor: { enabled: true } },
-    };
-    const all = helmTemplate(values);
-    const { metadata } = objectIn(all, 'ConfigMap');
-    const ignored = metadata.annotations['strongroom/ignored-values'];
-    expect(ignored.split(', ')).toHaveLength(8);
-    expect(notesWith(values)).toContain(`unless you set valuesVersion: 2: ${ignored}\n`);
-    delete metadata.annotations;
-    expect(all).toEqual(helmTemplate({ server: { joinKeySecret: 'join' } }));
-    expect(kindsWith(all, /MEMBERS_FILE|604800/)).toEqual(new Set());
-    for (const optIn of [{ valuesVersion: 2 }, { cluster }])
-      expect(JSON.stringify(helmTemplate(optIn, { release: 'east' }))).toContain('MEMBERS_FILE');
+  it.each([
+    ['its defaults', {}],
+    [
+      'the defaults of 0.4.0',
+      { valuesVersion: 1, server: { protectMajority: { waitSeconds: 604_800 } } },
+    ],
+  ])('protects the majority for ten minutes with %s', (_, values) => {
+    const pods = helmTemplate(values)
+      .filter(({ kind }) => kind === 'StatefulSet')
+      .map(({ spec }) => spec.template.spec);
+    expect(pods.map((pod) => pod.terminationGracePeriodSeconds)).toEqual([600, 30]);
+    expect(JSON.stringify(pods[0])).toContain('STRONGROOM_MEMBERS_FILE');
+  });
+
+  it('refuses an audit volume that Kubernetes would not add to installed pods', async () => {
+    await using server = await startApiServer();
+    const installed = objectIn(chartWith({}), 'StatefulSet');
+    server.put('/apis/apps/v1/namespaces/strongroom/statefulsets/strongroom', {
+      spec: installed.spec,
+    });
+    const upgrade = helmTemplateAt(server, CHART, 'server.auditStorage.enabled=true');
+    await expect(upgrade).rejects.toThrow('--cascade=orphan');
   });
 
   it('refuses fewer voters while the installed pods would stop at once', () => {
@@ -332,18 +324,22 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
     // Without a cluster, `lookup` finds nothing, so this copy looks into the values.
     const file = join(chart, 'templates', 'nodes.yaml');
     const lookups = /lookup "\S+" ("\w+") \$\.Release\.Namespace \$\w+/g;
-    writeFileSync(file, readFileSync(file, 'utf8').replace(lookups, 'get $$.Values $1'));
-    const [earlier, current] = [helmTemplate({}), chartWith({})].map((all) =>
-      objectIn(all, 'StatefulSet'),
+    writeFileSync(
+      file,
+      readFileSync(file, 'utf8').replace(lookups, 'get $$.Values.server.nodeSelector $1'),
     );
-    const upgrade = (set: Thing, pods: Thing, replicas: number, valuesVersion = 2) => {
-      const installed = { StatefulSet: set, Pod: pods.spec.template };
-      return helmTemplate({ ...installed, valuesVersion, server: { ha: { replicas } } }, { chart });
+    const unprotected = { protectMajority: { enabled: false } };
+    const [earlier, current] = [unprotected, {}].map((server) =>
+      objectIn(chartWith(server), 'StatefulSet'),
+    );
+    const upgrade = (set: Thing, pods: Thing, replicas: number, server = {}) => {
+      const nodeSelector = { StatefulSet: set, Pod: pods.spec.template };
+      return helmTemplate({ server: { ...server, ha: { replicas }, nodeSelector } }, { chart });
     };
     for (const set of [earlier, current])
       expect(() => upgrade(set, earlier, 1)).toThrow('Upgrade with 3 voters first');
     expect(() => upgrade(earlier, earlier, 3)).not.toThrow();
-    expect(() => upgrade(earlier, earlier, 1, 1)).not.toThrow();
+    expect(() => upgrade(earlier, earlier, 1, unprotected)).not.toThrow();
     expect(() => upgrade(current, current, 1)).not.toThrow();
   });
 
@@ -355,16 +351,9 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
       claim(pod, { volumeName: pod });
     // This pod was never scheduled.
     claim('strongroom-1', {});
-    const listed = async (version: number) => {
-      const text = await helmTemplateAt(
-        server,
-        CHART,
-        `server.ha.replicas=1,valuesVersion=${version}`,
-      );
-      return /addresses\.json: .*/.exec(text)?.[0].match(/strongroom[\w-]*-\d/g);
-    };
-    expect(await listed(2)).toEqual(['strongroom-0', 'strongroom-2', 'strongroom-replica-0']);
-    expect(await listed(1)).toEqual(['strongroom-0']);
+    const text = await helmTemplateAt(server, CHART, 'server.ha.replicas=1');
+    const listed = /addresses\.json: .*/.exec(text)?.[0].match(/strongroom[\w-]*-\d/g);
+    expect(listed).toEqual(['strongroom-0', 'strongroom-2', 'strongroom-replica-0']);
   });
 
   it('renders without any pod', () => {

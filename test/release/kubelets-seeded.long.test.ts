@@ -69,13 +69,12 @@ function drawRounds(random: SeededRandom): readonly (readonly Step[])[] {
 function valuesOf({ voters, replicas, update, isWrong }: Wanted): Thing {
   const id = 1_000_640_000;
   return {
-    valuesVersion: 2,
     server: {
       image: { tag: programVersion() },
       ha: { replicas: voters },
       readReplicas: replicas,
       annotations: { update: String(update) },
-      config: { log: isWrong ? { levle: 'info' } : { level: 'info' } },
+      config: { log: { level: isWrong ? 'loud' : 'info' } },
       seal: [{ name: 'dev', kind: 'dev', path: '/shared/dev.key' }],
       volumes: [{ name: 'shared', hostPath: { path: join(cluster.folder, 'shared') } }],
       volumeMounts: [{ name: 'shared', mountPath: '/shared' }],
@@ -158,22 +157,19 @@ describe.runIf(hasKubelets())(`the chart on real kubelets, with the seed ${seed}
     });
   });
 
-  it('upgrades an installation of the earlier chart, whose values it used to ignore, and uninstalls it', async () => {
+  it('upgrades an installation of the earlier chart, but not its volumes, and uninstalls it', async () => {
     const earlier = join(cluster.folder, 'earlier');
     mkdirSync(earlier);
     const { statefulSet: _, ...server } = valuesOf({ ...FIRST, voters: 1, replicas: 0 }).server;
-    const values = { server, serverTelemetry: { serviceMonitor: { enabled: true } }, ui: {} };
+    const values = { server };
     await cluster.shell(
       `helm install strongroom '${unpackEarlierChart(earlier)}' --values -`,
       JSON.stringify(values),
     );
     await takeRootToken();
     const upgrade = `helm upgrade strongroom '${chart}' --reuse-values`;
-    expect(await cluster.shell(upgrade)).toContain(
-      'valuesVersion: 2: server.auditStorage, server.ingress, serverTelemetry.serviceMonitor',
-    );
-    const notes = await cluster.shell(`${upgrade} --set valuesVersion=2`);
-    expect(notes).toMatch(/these values: ui\n.*auditStorage has no effect.*no ServiceMonitor/s);
+    expect(await cluster.shell(`${upgrade} 2>&1 || true`)).toContain('--cascade=orphan');
+    await cluster.shell(`${upgrade} --set server.auditStorage.enabled=false`);
     await rolledOut({ ...FIRST, voters: 1, replicas: 0 });
     await uninstall();
   });
@@ -215,7 +211,7 @@ describe.runIf(hasKubelets())(`the chart on real kubelets, with the seed ${seed}
   it('heals a first installation with a wrong value when that is corrected', async () => {
     await apply({ ...FIRST, isWrong: true });
     await eventually(() => cluster.shell('kubectl logs strongroom-0 -c strongroom')).toContain(
-      'levle',
+      'log.level',
     );
     await apply(FIRST);
     await takeRootToken();

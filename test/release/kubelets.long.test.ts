@@ -109,10 +109,7 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
       volumes,
       volumeMounts,
     };
-    notes = await sh(
-      `helm install strongroom '${chart}' --values -`,
-      JSON.stringify({ valuesVersion: 2, server }),
-    );
+    notes = await sh(`helm install strongroom '${chart}' --values -`, JSON.stringify({ server }));
     await sh(`kubectl rollout status statefulset/strongroom ${WAIT}`);
     vault.rootToken = JSON.parse(await sh(noted(/init\.json/))).rootToken;
     await vault.settled(3);

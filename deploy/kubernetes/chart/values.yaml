@@ -1,17 +1,12 @@
-# Settings that Vault's chart has, too, have the same names.
-
-# Set this to 2. With 1, values mean what they did in the chart of 0.3.0, so those marked "Version 2" have no effect.
-# The value `cluster` implies 2.
-valuesVersion: 1
+# Settings that Vault's chart has, too, have the same names. The chart refuses values that it does not know.
 
 global:
   imagePullSecrets: []
-  # Version 2. Leaves the pods' user and group ids to OpenShift.
+  # Leaves the pods' user and group ids to OpenShift.
   openshift: false
 
 # A cluster file: see docs/reference/cluster-file.md. It overrides `ha`, `readReplicas`, `domain`, `seal` and `config`,
 # except for `config.bootstrap: false`.
-# With it, the chart refuses values that it does not know. Without it, it only names them.
 cluster: {}
 
 server:
@@ -30,12 +25,13 @@ server:
   # Read replicas, which answer reads and don't vote.
   readReplicas: 0
 
-  # Version 2. A voter stops only when the others are a majority without it, and lowering a number above removes those members.
+  # A voter stops only when the others are a majority without it, and lowering a number above removes those members.
   protectMajority:
     enabled: true
-    # After this time, Kubernetes kills a voter that is still waiting.
-    waitSeconds: 604800
-  # Version 2. With OnDelete, a pod changes only when you delete it.
+    # The grace period of a voter's pod, after which Kubernetes kills what still runs in it. Keep it above 300, and below the
+    # time in which your autoscaler removes a machine.
+    waitSeconds: 600
+  # With OnDelete, a pod changes only when you delete it.
   updateStrategyType: RollingUpdate
 
   # Other nodes reach a pod at POD.DOMAIN. Default: RELEASE-internal.NAMESPACE.svc.
@@ -73,7 +69,7 @@ server:
     storageClass: null
     accessMode: ReadWriteOncePod
 
-  # Version 2. A second volume for each pod. The default audit file moves there.
+  # A second volume for each pod. The default audit file moves there.
   auditStorage:
     enabled: false
     size: 10Gi
@@ -101,13 +97,13 @@ server:
   # For a PIN or a PKCS#11 module, as in a pod.
   volumes: []
   volumeMounts: []
-  # Version 2. As in a pod. An HSM's client belongs into `extraInitContainers` with restartPolicy: Always, so that it
-  # starts before the node and stops after it.
+  # As in a pod. An HSM's client belongs into `extraInitContainers` with restartPolicy: Always, so that it
+  # starts before the node and stops after it. A container that ignores SIGTERM holds its pod for the whole grace period.
   extraContainers: []
   extraInitContainers: []
 
   statefulSet:
-    # Version 2. Merged into the chart's own, which run the pods as user and group 10001.
+    # Merged into the chart's own, which run the pods as user and group 10001.
     securityContext:
       pod: {}
       container: {}
@@ -128,7 +124,7 @@ server:
     # More names by which clients reach the service. They are added to the nodes' certificates, and stay there.
     hosts: []
 
-  # Version 2. The service speaks TLS, which your ingress controller learns from an annotation.
+  # The service speaks TLS, which your ingress controller learns from an annotation.
   ingress:
     enabled: false
     ingressClassName: ""
@@ -153,7 +149,7 @@ server:
   metricsFrom: [monitoring]
 
 serverTelemetry:
-  # Version 2. For the Prometheus Operator, whose namespace must be in `server.metricsFrom`.
+  # For the Prometheus Operator, whose namespace must be in `server.metricsFrom`.
   serviceMonitor:
     enabled: false
     # The labels by which your Prometheus selects it.

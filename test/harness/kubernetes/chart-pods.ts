@@ -41,7 +41,7 @@ export class ChartPods {
 
   /** Changes a release's ConfigMap and StatefulSets, but no pod. */
   async apply(values: Thing, release = 'strongroom'): Promise<void> {
-    const objects = helmTemplate({ valuesVersion: 2, ...values }, { release });
+    const objects = helmTemplate(values, { release });
     for (const { metadata, spec } of objects.filter(({ kind }) => kind === 'StatefulSet'))
       this.#sets.set(metadata.name, { release, template: spec.template });
     mkdirSync(join(this.folder, release), { recursive: true });

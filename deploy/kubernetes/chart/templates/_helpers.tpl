@@ -18,36 +18,10 @@
 {{- if kindIs "string" . }}{{ fromYaml . | toJson }}{{ else }}{{ . | default dict | toJson }}{{ end }}
 {{- end }}
 
-{{- /* Not empty if the values ask for what the chart of 0.3.0 did not do. */}}
-{{- define "strongroom.optedIn" }}
-{{- if or .Values.cluster (ge (int .Values.valuesVersion) 2) }}true{{ end }}
-{{- end }}
-
-{{- /* The paths of the values that are set, but have no effect without the opt-in, separated by commas. */}}
-{{- define "strongroom.ignored" }}
-{{- if not (include "strongroom.optedIn" .) }}
-  {{- $server := .Values.server }}
-  {{- $contexts := ($server.statefulSet).securityContext }}
-  {{- $paths := list }}
-  {{- range $path, $isSet := dict
-    "global.openshift" .Values.global.openshift
-    "server.auditStorage" ($server.auditStorage).enabled
-    "server.extraContainers" $server.extraContainers
-    "server.extraInitContainers" $server.extraInitContainers
-    "server.ingress" ($server.ingress).enabled
-    "server.statefulSet" (or ($contexts).pod ($contexts).container)
-    "server.updateStrategyType" (ne ($server.updateStrategyType | default "RollingUpdate") "RollingUpdate")
-    "serverTelemetry.serviceMonitor" ((.Values.serverTelemetry).serviceMonitor).enabled
-  }}
-    {{- if $isSet }}{{ $paths = append $paths $path }}{{ end }}
-  {{- end }}
-  {{- join ", " $paths }}
-{{- end }}
-{{- end }}
-
 {{- /* The paths of the values that the chart does not know, separated by spaces. */}}
 {{- define "strongroom.unknown" }}
-{{- $values := .Values }}
+{{- /* `helm upgrade --reuse-values` brings this one from the chart of 0.4.0. */}}
+{{- $values := omit .Values "valuesVersion" }}
 {{- /* A parent chart shares its global values, and switches this one on. */}}
 {{- if contains "/charts/" .Template.BasePath }}{{ $values = omit $values "global" "enabled" }}{{ end }}
 {{- include "strongroom.unknownIn" (list $values (.Files.Get "known-values.json" | fromJson) "") | trim }}
@@ -64,16 +38,9 @@
   {{- range $field, $inner := $value }}
     {{- if hasKey $known $field }}
       {{- include "strongroom.unknownIn" (list $inner (get $known $field) (printf "%s%s." $path $field)) }}
-    {{- else }}
+    {{- else if not (kindIs "invalid" $inner) }}
       {{- printf "%s%s " $path $field }}
     {{- end }}
   {{- end }}
 {{- end }}
-{{- end }}
-
-{{- /* Not empty if a ServiceMonitor is wanted, unless Helm sees that Kubernetes lacks that kind. Without a connection, Helm knows no kinds. */}}
-{{- define "strongroom.hasServiceMonitor" }}
-{{- $versions := .Capabilities.APIVersions }}
-{{- $mayExist := or ($versions.Has "monitoring.coreos.com/v1") (not ($versions.Has "apps/v1/StatefulSet")) }}
-{{- if and (include "strongroom.optedIn" .) ((.Values.serverTelemetry).serviceMonitor).enabled $mayExist }}true{{ end }}
 {{- end }}

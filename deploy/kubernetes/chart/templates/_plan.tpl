@@ -9,11 +9,12 @@ pod's name. `helm upgrade --reuse-values` has no defaults for values that the in
 {{- $plan := dict "voters" (int $server.ha.replicas) "replicas" (int $server.readReplicas) }}
 {{- $_ := set $plan "domain" ($server.domain | default (printf "%s-internal.%s.svc" $name .Release.Namespace)) }}
 
-{{- /* The volumes of an installed StatefulSet can't change. */}}
-{{- $hasAuditVolume := and (include "strongroom.optedIn" .) ($server.auditStorage).enabled }}
-{{- range list (printf "%s-replica" $name) $name }}
+{{- $hasAuditVolume := not (empty ($server.auditStorage).enabled) }}
+{{- range list $name (printf "%s-replica" $name) }}
   {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace . }}
-    {{- $hasAuditVolume = gt (len .spec.volumeClaimTemplates) 1 }}
+    {{- if ne $hasAuditVolume (gt (len .spec.volumeClaimTemplates) 1) }}
+      {{- fail (printf "Cannot change server.auditStorage.enabled, because the volumes of an installed StatefulSet are fixed. First run this, which leaves the pods running: kubectl -n %s delete statefulset %s %s-replica --cascade=orphan --ignore-not-found" $.Release.Namespace $name $name) }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- if $hasAuditVolume }}

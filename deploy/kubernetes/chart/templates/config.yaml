@@ -1,8 +1,6 @@
 {{- $name := .Release.Name }}
 {{- $plan := include "strongroom.plan" . | fromJson }}
-{{- $unknown := include "strongroom.unknown" . | replace " " ", " }}
-{{- /* Files of earlier releases may have unknown values, but none of them has `cluster`. */}}
-{{- if and $unknown .Values.cluster }}{{ fail (printf "The chart does not know these values: %s" $unknown) }}{{ end }}
+{{- with include "strongroom.unknown" . }}{{ fail (printf "The chart does not know these values: %s" (replace " " ", " .)) }}{{ end }}
 {{- $pods := dict }}
 {{- /* The first pod asks all of these before it founds a cluster. A node accepts 32. */}}
 {{- $addresses := list }}
@@ -16,7 +14,7 @@
 {{- if eq (index $set 1) "voter" }}{{ range $plan.others }}{{ $addresses = append $addresses . }}{{ end }}{{ end }}
 {{- end }}
 {{- /* A volume outlives its pod when a count is lowered, and may be the last one with the cluster's data. */}}
-{{- if and $plan.founds (include "strongroom.optedIn" .) }}
+{{- if $plan.founds }}
 {{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
 {{- if and .spec.volumeName (regexMatch (printf "^data-%s(-replica)?-\\d+$" $name) .metadata.name) }}
 {{- $addresses = append $addresses (printf "%s.%s:8200" (trimPrefix "data-" .metadata.name) $plan.domain) }}
@@ -33,16 +31,6 @@ kind: ConfigMap
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
-{{- $ignored := include "strongroom.ignored" . }}
-{{- if or $unknown $ignored }}
-  annotations:
-{{- with $unknown }}
-    strongroom/unknown-values: {{ quote . }}
-{{- end }}
-{{- with $ignored }}
-    strongroom/ignored-values: {{ quote . }}
-{{- end }}
-{{- end }}
 data:
   addresses.json: {{ $addresses | quote }}
   members.json: {{ $counts | toJson | quote }}

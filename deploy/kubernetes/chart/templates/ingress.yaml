@@ -1,5 +1,5 @@
 {{- $ingress := .Values.server.ingress | default dict }}
-{{- if and (include "strongroom.optedIn" .) $ingress.enabled }}
+{{- if $ingress.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:

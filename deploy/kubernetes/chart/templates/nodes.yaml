@@ -1,13 +1,13 @@
 {{- $name := .Release.Name }}
 {{- $server := .Values.server }}
-{{- $optedIn := include "strongroom.optedIn" . }}
-{{- /* The chart of 0.3.0 ignored these, so a file of that time may have them without meaning them. */}}
-{{- if not $optedIn }}{{ $server = omit $server "extraContainers" "extraInitContainers" "statefulSet" "updateStrategyType" }}{{ end }}
 {{- $extraNames := list }}
 {{- range $variable, $_ := $server.extraEnvironmentVars }}{{ $extraNames = append $extraNames $variable }}{{ end }}
 {{- range $server.extraSecretEnvironmentVars }}{{ $extraNames = append $extraNames .envName }}{{ end }}
 {{- $plan := include "strongroom.plan" . | fromJson }}
-{{- $protects := and (not (empty $optedIn)) (ne (toJson ($server.protectMajority).enabled) "false") }}
+{{- $protects := ne (toJson ($server.protectMajority).enabled) "false" }}
+{{- /* `helm upgrade --reuse-values` brings no time from the chart of 0.3.0, and a week from that of 0.4.0. */}}
+{{- $waitSeconds := int ($server.protectMajority).waitSeconds }}
+{{- if has $waitSeconds (list 0 604800) }}{{ $waitSeconds = 600 }}{{ end }}
 {{- /* A pod without the variable stops at once, whatever the new values say. No voter at all needs no majority. */}}
 {{- with and $protects $plan.voters (lookup "apps/v1" "StatefulSet" $.Release.Namespace $name) }}
   {{- $installed := . }}
@@ -65,7 +65,7 @@ spec:
     spec:
       serviceAccountName: {{ $name }}
       automountServiceAccountToken: {{ ne (toJson $server.serviceAccount.automountToken) "false" }}
-      terminationGracePeriodSeconds: {{ ternary (($server.protectMajority).waitSeconds | default 604800 | int) 30 $protects }}
+      terminationGracePeriodSeconds: {{ ternary $waitSeconds 30 (and $protects $isVoter) }}
       imagePullSecrets: {{ $.Values.global.imagePullSecrets | toJson }}
       nodeSelector: {{ $server.nodeSelector | toJson }}
       tolerations: {{ $server.tolerations | toJson }}
@@ -75,7 +75,7 @@ spec:
 {{- end }}
 {{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") }}
 {{- /* OpenShift assigns the ids. */}}
-{{- if not (and $optedIn $.Values.global.openshift) }}{{ $context = merge $context (dict "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001) }}{{ end }}
+{{- if not $.Values.global.openshift }}{{ $context = merge $context (dict "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001) }}{{ end }}
 {{- include "strongroom.merge" (list $context (include "strongroom.map" $contexts.pod | fromJson)) }}
       securityContext: {{ $context | toJson }}
 {{- if $server.affinity }}

@@ -1,4 +1,4 @@
-{{- if include "strongroom.hasServiceMonitor" . }}
+{{- if ((.Values.serverTelemetry).serviceMonitor).enabled }}
 {{- $monitor := .Values.serverTelemetry.serviceMonitor }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
