@@ -15,9 +15,11 @@ rpm:
 overrides:
   deb:
     depends: [libc6 (>= 2.28), libstdc++6, passwd]
+    recommends: [bubblewrap]
     suggests: [softhsm2, p11-kit, nftables]
   rpm:
     depends: [glibc >= 2.28, libstdc++, shadow-utils, util-linux]
+    recommends: [bubblewrap]
     suggests: [softhsm, p11-kit-server, nftables]
 scripts:
   postinstall: after-install.sh

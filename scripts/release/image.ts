@@ -31,6 +31,8 @@ const WHOLE = [
   'libsofthsm2',
   'libsqlite3-0',
   'libssl3',
+  // The sandbox of plug-ins.
+  ...'bubblewrap libcap2 libselinux1 libpcre2-8-0'.split(' '),
   // For game days: p11-kit links local nodes to SoftHSM, and `nft` cuts the links of a pod.
   ...'p11-kit p11-kit-modules libp11-kit0 libffi8 libtasn1-6'.split(' '),
   ...'nftables libnftables1 libnftnl11 libmnl0 libxtables12 libgmp10 libjansson4'.split(' '),

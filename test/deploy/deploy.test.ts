@@ -101,7 +101,7 @@ describe('the deployment files', () => {
     for (const line of ['NoNewPrivileges=yes', 'LimitCORE=1', 'ProtectSystem=strict']) {
       expect(unit.split('\n')).toContain(line);
     }
-    expect(unit).not.toMatch(/^MemoryDenyWriteExecute/m);
+    expect(unit).not.toMatch(/^(?:MemoryDenyWriteExecute|ProcSubset|RestrictSUIDSGID)/m);
   });
 });
 

@@ -9,7 +9,7 @@ export const pluginCheck: Check = {
   subject: 'external plug-ins',
   about: 'Every node has the files of all external plug-ins, and none has failed in 10 minutes',
   problem: 'An external plug-in is missing, has failed, or has no sandbox',
-  why: 'Its mounts stop, and its leases wait, while the leader cannot run it; without a sandbox it can read the files of the node',
+  why: 'Its mounts stop, and its leases wait, while the leader cannot run it',
   async applies(facts) {
     const nodes = await facts.ofEachNode('cluster.configuration');
     return [...nodes.values()].some(({ hasPlugins }) => hasPlugins);

@@ -84,7 +84,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
       ...(flags.logLevel === undefined ? {} : { log: { level: flags.logLevel } }),
       ...(flags.devPluginDir === undefined
         ? {}
-        : { plugins: { folder: resolve(flags.devPluginDir) } }),
+        : { plugins: { folder: resolve(flags.devPluginDir), sandbox: 'auto' } }),
       raft: { tickMs: TICK_MS },
       seal: { slots: [{ name: 'main', kind: 'shamir' }] },
       audit: {

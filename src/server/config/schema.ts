@@ -113,7 +113,7 @@ const rotation = z.strictObject({
 /** External plug-ins. Never set by the API, because the machine's administrator decides what a node runs. */
 const plugins = z.strictObject({
   folder: path.optional(),
-  sandbox: z.enum(['auto', 'required', 'off']).default('auto'),
+  sandbox: z.enum(['auto', 'required', 'off']).default('required'),
   readable: z.array(path).max(LIST_ITEMS_MAX).default([]),
   allowEnv: z
     .array(z.string().regex(/^\w{1,128}$/))

@@ -1,12 +1,15 @@
-import { copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { buildPlugin, ChaosPlugins, PLUGIN_FILE, pluginsOfNodes } from '../../../chaos/index.ts';
+import { freePorts, launchBy } from '../../../src/cli/local-cluster/index.ts';
 import { insist, TestCluster } from '../../harness/cluster.ts';
 import { strongroom } from '../../harness/command.ts';
 import { processesIn } from '../../harness/processes-in.ts';
 import { hasBubblewrap } from '../../harness/requirements.ts';
+import { temporaryFolder } from '../../harness/temporary-folder.ts';
 import { BUILD_MS, hasGo } from './plugin-node.ts';
 
 let buildFolder: string;
@@ -59,6 +62,32 @@ async function start(voters: number, settings: object = {}) {
     },
   };
 }
+
+it.runIf(hasBubblewrap())(
+  'a node without a sandbox refuses a plug-in, and says what to do',
+  async () => {
+    const folder = temporaryFolder();
+    const program = '#!/bin/sh\n';
+    writeFileSync(join(folder, 'own'), program, { mode: 0o700 });
+    // The node gets a mount namespace of its own, in which bubblewrap fails.
+    const script = 'mount --bind /bin/false "$(command -v bwrap)" && exec "$@"';
+    const [api = 0, peer = 0, metrics = 0] = await freePorts(3);
+    const listen = (port: number) => ({ listen: `127.0.0.1:${port}` });
+    await using cluster = await TestCluster.start({
+      voters: 1,
+      config: { plugins: { folder } },
+      site: {
+        prepare: () => Promise.resolve(),
+        addressesOf: () => ({ api: listen(api), peer: listen(peer), metrics: listen(metrics) }),
+        launch: () => (node) => launchBy(['unshare', '-rm', 'sh', '-c', script, 'sh'], node),
+      },
+    });
+    const client = await cluster.client();
+    const sha256 = createHash('sha256').update(program).digest('hex');
+    const registering = client.call('catalog.register', { kind: 'secret', name: 'own', sha256 });
+    await expect(registering).rejects.toThrow('Install bubblewrap');
+  },
+);
 
 describe.runIf(hasGo && process.platform === 'linux')('a plug-in', { timeout: BUILD_MS }, () => {
   beforeAll(async () => {

@@ -1,4 +1,4 @@
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { buildPlugin, PLUGIN_FILE } from '../../../chaos/index.ts';
@@ -16,7 +16,7 @@ ExecStart=${PROGRAM} server --dev --dev-root-token-id root --dev-plugin-dir /plu
 `;
 
 test.runIf(hasGo && hasRoot() && hasBubblewrap())(
-  'a plug-in runs under the systemd unit, and has its sandbox with the override of the manual',
+  'a plug-in has its sandbox under the systemd unit, and the node sees the load of the processors',
   async () => {
     const [plugins, overrides] = [temporaryFolder(), temporaryFolder()];
     chmodSync(plugins, 0o755);
@@ -32,17 +32,12 @@ test.runIf(hasGo && hasRoot() && hasBubblewrap())(
     await sh(`useradd --system strongroom
       cp /checkout/deploy/systemd/strongroom.service /etc/systemd/system`);
 
-    async function sandboxAfterRestart(): Promise<string> {
-      await sh('systemctl daemon-reload; systemctl restart strongroom');
-      await expect.poll(() => sh(`${CLIENT} secrets list`), { interval: 1_000 }).toContain('kv');
-      await sh(`${CLIENT} plugin register secret ${PLUGIN_FILE} --sha256 ${sha256} --mount own
-        ${CLIENT} write own/notes/first text=hello`);
-      return (await sh(`${CLIENT} read --field sandbox sys/plugins/status`)).trim();
-    }
-
-    expect(await sandboxAfterRestart()).toBe('missing');
-    const manual = readFileSync('docs/guides/engines/run-vault-plugins.md', 'utf8');
-    writeFileSync(join(overrides, 'override.conf'), /```ini\n(.*?)```/s.exec(manual)?.[1] ?? '');
-    expect(await sandboxAfterRestart()).toBe('on');
+    await sh('systemctl daemon-reload; systemctl start strongroom');
+    await expect.poll(() => sh(`${CLIENT} secrets list`), { interval: 1_000 }).toContain('kv');
+    await sh(`${CLIENT} plugin register secret ${PLUGIN_FILE} --sha256 ${sha256} --mount own
+      ${CLIENT} write own/notes/first text=hello`);
+    expect((await sh(`${CLIENT} read --field sandbox sys/plugins/status`)).trim()).toBe('on');
+    const root = '/proc/$(systemctl show --property MainPID --value strongroom)/root';
+    expect(await sh(`cat ${root}/proc/stat`)).toContain('cpu0');
   },
 );

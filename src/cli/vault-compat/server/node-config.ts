@@ -48,6 +48,7 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
   );
   const file = settings.text('log_file');
   const plugins = settings.text('plugin_directory');
+  const sandbox = settings.text('plugin_sandbox') === 'off' ? 'off' : 'required';
   if (settings.flag('ui') === false)
     notes.push('The web console is always served: "ui = false" has no effect');
   for (const name of IGNORED_SILENTLY) settings.text(name);
@@ -64,7 +65,7 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
     lifeTimes: lifeTimesOf(settings),
     seal: { slots: [{ name: 'main', kind: 'shamir' }] },
     audit: { ...auditOf(settings, storage.folder, notes), devices: { folders: LOG_FOLDERS } },
-    ...(plugins === undefined ? {} : { plugins: { folder: resolve(plugins) } }),
+    ...(plugins === undefined ? {} : { plugins: { folder: resolve(plugins), sandbox } }),
     log: {
       level: logLevelOf(setting('VAULT_LOG_LEVEL', 'log_level')),
       ...(file === undefined ? {} : { file: resolve(file) }),

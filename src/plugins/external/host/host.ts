@@ -140,21 +140,17 @@ export class Host implements Supervisor {
   }
 
   /** Why this node can't start a plug-in; undefined if its file is as registered. */
-  async faultOf(plugin: Registered): Promise<string | undefined> {
-    try {
+  faultOf(plugin: Registered): Promise<string | undefined> {
+    return faultIn(async () => {
       await verifiedProgram(this.#settings, plugin);
       await this.#isSandboxed();
-      return undefined;
-    } catch (error) {
-      if (error instanceof PluginFault) return error.message;
-      throw error;
-    }
+    });
   }
 
   async status() {
     const troubles: Trouble[] = [];
     for (const plugin of this.#catalogue()) {
-      const why = await this.faultOf(plugin);
+      const why = await faultIn(() => verifiedProgram(this.#settings, plugin));
       if (why !== undefined) troubles.push({ plugin: nameOf(plugin), usedBy: '', why });
     }
     for (const { atMs, ...trouble } of this.#troubles.values())
@@ -228,7 +224,9 @@ export class Host implements Supervisor {
     if (sandbox === 'off') return false;
     if (!this.#hasSandbox && (await sandboxWorks())) this.#hasSandbox = true;
     if (this.#hasSandbox || sandbox === 'auto') return this.#hasSandbox;
-    throw new PluginFault('plugins.sandbox is "required", but bubblewrap cannot run');
+    throw new PluginFault(
+      'its sandbox cannot start. Install bubblewrap and allow user namespaces, as "The sandbox" in the manual\'s page on plug-ins describes, or set plugins.sandbox to "off" if the plug-in may read all files of the node',
+    );
   }
 
   /** A plug-in connects by itself, so under a profile with networks it runs only to revoke a lease. */
@@ -262,5 +260,16 @@ export class Host implements Supervisor {
     }
     const isIdle = this.#processes.size + this.#mounts.size === 0;
     this.#watch = isIdle ? undefined : this.clock.after(WATCH_MS, () => this.#look());
+  }
+}
+
+/** Runs a check, and returns why it failed. */
+async function faultIn(check: () => Promise<unknown>): Promise<string | undefined> {
+  try {
+    await check();
+    return undefined;
+  } catch (error) {
+    if (error instanceof PluginFault) return error.message;
+    throw error;
   }
 }

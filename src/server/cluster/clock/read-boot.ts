@@ -16,7 +16,7 @@ function bootId(): string {
   try {
     return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
   } catch {
-    // The systemd unit hides that file, and passes the id instead.
+    // A service manager that hides that file can pass the id instead.
     return process.env['STRONGROOM_BOOT_ID'] ?? '';
   }
 }
