@@ -6,7 +6,7 @@ import type { LocalCluster } from './local-cluster.ts';
 import { buildPlugin, PLUGIN_FILE } from './test-plugin.ts';
 
 /** The configuration of nodes with plug-ins. The folder is relative, so each node has its own. */
-export const pluginsOfNodes = { folder: 'plugins', sandbox: 'auto', timeoutMs: 3_000 };
+export const pluginsOfNodes = { folder: 'plugins', sandbox: 'auto', timeoutMs: 3_000 } as const;
 
 /** An external plug-in on each node, and the server at which it creates accounts. */
 export class ChaosPlugins implements PluginControl, AsyncDisposable {

@@ -80,7 +80,8 @@ function rekeyRoutes(base: string, reply: ResponseForm): readonly Route[] {
         shares: c.fields.count('secret_shares') ?? 0,
         threshold: c.fields.count('secret_threshold') ?? 0,
         pgpKeys: pgpKeys(c, 'pgp_keys'),
-        backup: c.fields.flag('backup') ?? false,
+        // Vault's Go library sends this name with a capital.
+        backup: c.fields.flag('backup') ?? c.fields.flag('Backup') ?? false,
         requireVerification: c.fields.flag('require_verification') ?? false,
         share: shareIn(c.fields.text('key')),
       };

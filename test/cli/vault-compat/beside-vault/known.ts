@@ -47,6 +47,7 @@ export const OF_COMMAND_LINES: readonly Known[] = [
   ['Both exit with 2, with other words', /^(?:read nowhere|kv patch two\/missing)/, /Code: 404/],
   ['-remove-data removes the key, and does not store null', /^kv get -field=data/, /^- >pin: null/],
   ['Only our command line reads our snapshots', /snapshot inspect/, /^- exit 1|^\+ (?:exit 0| \w+ \|)/],
+  ['A warning without data is on standard error', /^operator raft autopilot set-config/, /^- >/],
   ['A sentence is not JSON', /^kv enable-versioning -format/, /^- Success/],
   ['Released output', /^path-help -format/, /^- >openapi: /],
   ['An empty list stays a list', /^plugin list/, /^- >details: null/],
