@@ -96,6 +96,11 @@ export const HARMLESS_FIELDS: readonly UnsupportedFields[] = [
   { at: /^pki\/roles/, names: 'backend no_store_metadata', why: 'metadata is never stored' },
   { at: /^pki\/cert\//, names: 'issuer_ref', why: 'this path is for the default issuer' },
   { at: /^transit\/keys/, names: 'context', why: 'it only applies to reading' },
+  {
+    at: /^transit\/keys/,
+    names: 'min_encryption_versoin',
+    why: "Terraform's provider misspells it for a new key, which has only one version",
+  },
   { at: /^transit\//, names: 'reference', why: 'it only applies to the items of a batch' },
 
   {
