@@ -113,6 +113,7 @@ export async function runServer(
         signal: stopSignal,
         retainedRoot,
         askPin: (question) => askPin(io, question),
+        isTemporary: purpose?.foldersBegin !== undefined,
         firstRootToken: purpose?.firstRootToken,
         setUp: purpose?.setUp,
       });

@@ -44,6 +44,8 @@ export interface StartOptions {
   readonly retainedRoot: RetainedRoot;
   /** Asks for the PIN of seal slots with `pinPrompt`. */
   readonly askPin: AskPin;
+  /** Whether the node's data is deleted when it stops. */
+  readonly isTemporary: boolean;
   /** The root token of a vault that is set up on this node. For development only. */
   readonly firstRootToken?: string | undefined;
   /** Prepares the vault at a separate address. Clients can connect afterwards. For development only. */
@@ -63,7 +65,7 @@ export async function prepareProcess(live: LiveConfig, options: StartOptions, cl
     config.tracing && closers.own('tracing', await Tracing.start(config.tracing, traced));
   const log = tracing?.log(options.log) ?? options.log;
   const metrics = tracing?.metrics(options.metrics) ?? options.metrics;
-  await requireNativeCode(config, log);
+  await requireNativeCode(config, log, options.isTemporary);
   // The lock comes first, because until then the node's files and ports may belong to another process.
   closers.own('data directory', await holdDataDirectory(config.dataDir, { version, log }));
   await deleteCopies(config.dataDir);

@@ -114,6 +114,7 @@ async function startAndStop(settings: object): Promise<undefined> {
   using retainedRoot = new RetainedRoot(systemClock);
   const live = new LiveConfig(() => parseNodeConfig(JSON.stringify(settings), 'of a test'));
   const node = await startNode(live, {
+    isTemporary: false,
     log: quietLogger as never,
     metrics,
     signal: new CancelSource(),

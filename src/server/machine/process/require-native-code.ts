@@ -16,12 +16,17 @@ import { makeNamedFolder, type NodeConfig } from '../../config/index.ts';
  * Refuses to start a node that lacks native code that its configuration needs. Otherwise it would serve, and fail at the
  * first unsealing.
  *
+ * @param isTemporary whether the node's data is deleted when it stops.
  * @throws StrongroomError `build.incomplete`, `hsm.module-missing`, `config.invalid`
  */
-export async function requireNativeCode(config: NodeConfig, log: Logger): Promise<void> {
+export async function requireNativeCode(
+  config: NodeConfig,
+  log: Logger,
+  isTemporary: boolean,
+): Promise<void> {
   await makeNamedFolder(config.dataDir, 'data directory');
   allowUnpackingIn(config.dataDir);
-  requireLevelDb(log);
+  requireLevelDb(log, isTemporary || config.seal.slots.every(({ kind }) => kind === 'dev'));
 
   const slots = config.seal.slots.filter((slot) => slot.kind === 'pkcs11');
   const [user] = [...slots, ...config.hsms];
@@ -41,7 +46,7 @@ export async function requireNativeCode(config: NodeConfig, log: Logger): Promis
   );
 }
 
-function requireLevelDb(log: Logger): void {
+function requireLevelDb(log: Logger, isForDevelopment: boolean): void {
   try {
     loadLevelDb();
   } catch (error) {
@@ -50,8 +55,12 @@ function requireLevelDb(log: Logger): void {
   }
   const { level, fault } = levelDbPatch();
   if (fault === undefined) return;
-  log.warn(
-    { fault, patchLevel: level },
-    "LevelDB lacks Strongroom's patch, so a node with many secrets writes up to 12 times as much, and a damaged disk or a compaction may bring an old value back; install a release for this system",
-  );
+  const risk =
+    "LevelDB lacks Strongroom's patch, so a damaged disk or a compaction may bring an old value back";
+  if (!isForDevelopment)
+    throw new StrongroomError(
+      'build.incomplete',
+      `Cannot start: ${risk} (${fault}); install a release for Linux, or use "server --dev" for development`,
+    );
+  log.warn({ fault, patchLevel: level }, risk);
 }
