@@ -5,7 +5,7 @@ import { damagedRecords, titleOf } from './queries/index.ts';
 const NAMED_MAX = 20;
 const LIST = 'strongroom operator damaged list';
 const OF_DAMAGED =
-  'restore it from a backup, or write it again (docs/guides/problems/damaged-records.md). If it is lost for good';
+  'restore it from a backup (docs/guides/problems/damaged-records.md). If it is lost for good';
 const OF_UNREADABLE =
   'try another token. If none works, restore the snapshot into a new cluster (docs/guides/problems/damaged-records.md)';
 const OF_WRAPPED =

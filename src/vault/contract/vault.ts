@@ -73,6 +73,8 @@ export interface VaultRequest {
   readonly approved?: ApprovedRun | undefined;
   /** Only the vault itself can set it. */
   readonly undeleted?: DelegatedRequest['undeleted'];
+  /** Only the vault itself can set it. */
+  readonly isRepair?: DelegatedRequest['isRepair'];
   readonly notes?: ResponseNotes | undefined;
   /** Set once the state is fresh enough under the operator's setting. Only the vault itself can set it. */
   readonly admitted?: Admitted | undefined;

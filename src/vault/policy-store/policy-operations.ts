@@ -142,6 +142,7 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
         kind: 'write',
         async handle(c, request) {
           const own = policies.spelled(request.name);
+          // A write has the whole text, and a deletion before it would lift the policy's denials for a moment.
           const ofDamage = await policies.dropDamaged(c, request);
           if (own === ROOT_POLICY_NAME) throw isProtected('written');
           const read = () => policies.read(c, own);

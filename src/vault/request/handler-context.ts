@@ -77,6 +77,10 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
     return this.#allowed.request.undeleted?.saved;
   }
 
+  get isRepair(): boolean | undefined {
+    return this.#allowed.request.isRepair;
+  }
+
   get inOutage(): boolean {
     return this.#allowed.request.admitted?.inOutage === true;
   }

@@ -114,7 +114,12 @@ export class SettingProtection {
         ? declared.credentials.held(c, this.#sent)
         : declared.stored?.(c, this.#sent),
     );
-    return held === DAMAGED ? undefined : held;
+    if (held !== DAMAGED) return held;
+    if (declared.restrictions === undefined) return undefined;
+    throw new StrongroomError(
+      'barrier.tampered',
+      'Cannot write the setting: it cannot be decrypted, so its restrictions would be lost. Restore it from a backup, or delete it first',
+    );
   }
 
   #namesOf(fields: readonly string[]): string {

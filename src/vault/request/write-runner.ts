@@ -412,7 +412,15 @@ function requireAsApproved(resolved: AllowedRequest, storage: StorageTransaction
 /** Builds a delegated request, with the client's address, trace and deadline, but only the new credentials. */
 function delegatedRequest(
   { request, namespace }: AllowedRequest,
-  { operation, payload, token, clientCertificates, asCallerIn, undeleted }: DelegatedRequest,
+  {
+    operation,
+    payload,
+    token,
+    clientCertificates,
+    asCallerIn,
+    undeleted,
+    isRepair,
+  }: DelegatedRequest,
 ): VaultRequest {
   const { correlationId, traceparent, traceId, remoteAddress, signal } = request;
   return {
@@ -424,6 +432,7 @@ function delegatedRequest(
       request.approved && { caller: request.approved.caller, isApproved: () => false },
     clientCertificates,
     undeleted,
+    isRepair,
     namespace: (asCallerIn ?? namespace).path,
     requestId: undefined,
     consistency: undefined,

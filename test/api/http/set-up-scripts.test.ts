@@ -112,10 +112,12 @@ it('creating a KMIP scope returns no body', async () => {
   expect((await post('kmip/scope/shop', {})).status).toBe(204);
 });
 
-it('a damaged PKI role can be replaced', async () => {
+it('a damaged PKI role can be written once it is deleted', async () => {
   await post('pki/roles/damaged', {});
   await damageLast(http.vault);
   expect((await http.ask('GET /v1/pki/roles/damaged')).status).toBe(500);
+  expect((await post('pki/roles/damaged', {})).status).toBe(500);
+  expect((await http.ask('DELETE /v1/pki/roles/damaged')).status).toBe(204);
   expect((await post('pki/roles/damaged', {})).status).toBe(200);
   expect((await http.ask('GET /v1/pki/roles/damaged')).status).toBe(200);
 });

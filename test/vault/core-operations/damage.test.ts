@@ -45,22 +45,23 @@ describe.each([
   ['policy.put', 'policy.get', 'policy.delete', { name: 'p' }, { policy: allow('a', 'read') }],
   ['token.putRole', 'token.getRole', 'token.deleteRole', { role: 'r' }, {}],
 ])('%s, %s and %s', (put, get, remove, name, fields) => {
-  it('overwrite and delete a damaged record, and never read it as absent', async () => {
+  it('never read a damaged record as absent, and delete it', async () => {
     await using v = await start();
     await v.call<string>(put, { ...name, ...fields });
     await damageLast(v);
     expect(await v.codeOf<string>(get, name)).toBe(TAMPERED);
-    await v.call<string>(put, { ...name, ...fields });
-    expect(await v.codeOf<string>(get, name)).toBe('ok');
-    expect(await found(v)).toEqual([]);
-    await damageLast(v);
+    const isWhole = put === 'kv1.put' || put === 'policy.put';
+    expect(await v.codeOf<string>(put, { ...name, ...fields })).toBe(isWhole ? 'ok' : TAMPERED);
+    expect(await v.codeOf<string>(get, name)).toBe(isWhole ? 'ok' : TAMPERED);
+    if (isWhole) await damageLast(v);
     await v.call<string>(remove, name);
     expect(await v.codeOf<string>(get, name)).toMatch(/not-found/);
     expect(await found(v)).toEqual([]);
+    await v.call<string>(put, { ...name, ...fields });
   });
 });
 
-it('an overwrite needs the right to delete, passes no check-and-set, and spares the secrets below', async () => {
+it('a deletion needs the right to delete the metadata, and spares the secrets below', async () => {
   await using v = await start();
   const token = await v.tokenWith(allow('secret/data/*', 'create', 'update', 'delete'));
   const below = { ...db, path: 'team/db/v1' };
@@ -70,7 +71,7 @@ it('an overwrite needs the right to delete, passes no check-and-set, and spares 
   expect(await v.codeOf('kv.put', { ...db, data }, { token })).toBe(TAMPERED);
   expect(await v.codeOf('kv.delete', db, { token })).toBe(TAMPERED);
   expect(await v.codeOf('kv.put', { ...db, data, cas: 0 })).toBe(TAMPERED);
-  await v.call('kv.put', { ...db, data });
+  await v.call('kv.delete', db);
   expect(await v.codeOf('kv.get', below)).toBe('ok');
 });
 
@@ -96,6 +97,8 @@ it('the ids of a damaged AppRole do not work for its successor', async () => {
   const { secretId } = await v.call('approle.createSecretId', role);
   await v.call('approle.putRole', role);
   await damageLast(v);
+  expect(await v.codeOf('approle.putRole', role)).toBe(TAMPERED);
+  await v.call('approle.deleteRole', role);
   await v.call('approle.putRole', { ...role, roleId: 'new' });
   const next = await v.call('approle.createSecretId', role);
   const login = (roleId: string, id: string) =>
@@ -145,6 +148,7 @@ it('names are shown as far as the caller may list them, and a deletion by id nee
   );
   expect(await names(token)).toEqual(['auth/userpass user ana', 'secret metadata team/']);
   expect(await v.codeOf('damage.delete', { id }, { token })).toBe('auth.permission-denied');
+  await v.call('kv.deleteMetadata', db);
   await v.call('kv.put', { ...db, data });
   for (const wrong of [id, '', Buffer.from('\x01keyring').toString('base64url')])
     expect(await v.codeOf('damage.delete', { id: wrong })).toBe('request.invalid');
@@ -178,7 +182,7 @@ it('only a forced restore or a deletion by id removes the intact versions of a d
   });
   const { backup } = await v.call('transit.backUpKey', key);
   await damageLast(v, KEY);
-  expect(await v.codeOf('transit.createKey', key)).toBe('transit.refused');
+  expect(await v.codeOf('transit.createKey', key)).toBe(TAMPERED);
   await expect(v.call('transit.deleteKey', key)).rejects.toThrow('operator damaged delete');
   await v.call('transit.restoreKey', { ...key, backup, force: true });
   expect(await found(v)).toEqual([]);
@@ -187,30 +191,17 @@ it('only a forced restore or a deletion by id removes the intact versions of a d
   await v.call('transit.createKey', key);
 });
 
-it('a soft delete spares the intact versions of a damaged secret, and a purge warns', async () => {
+it('a write or soft delete spares the intact versions of a damaged secret, and a purge warns', async () => {
   await using v = await start();
   const purged = { warnings: [expect.stringContaining('deleted for good')] };
   await v.call('kv.put', { ...db, data });
   await damageLast(v, 2);
+  await expect(v.call('kv.put', { ...db, data })).rejects.toThrow('kv metadata delete');
   await expect(v.call('kv.delete', db)).rejects.toThrow('kv metadata delete');
   expect(await v.call('kv.deleteMetadata', db)).toMatchObject(purged);
   await v.call('kv.put', { ...db, data });
   await damageLast(v);
   expect(await v.call('kv.delete', db)).toMatchObject(purged);
-});
-
-it.each([
-  ['userpass.putUser', { mount: 'userpass', user: 'ana', password: 'p' }],
-  ['approle.putRole', { mount: 'approle', role: 'app' }],
-  ['token.putRole', { role: 'r' }],
-])('%s replaces a damaged record without the right to create, and warns', async (put, request) => {
-  await using v = await start();
-  const token = await v.tokenWith(allow('*', 'update', 'delete', 'sudo'));
-  await v.call<string>(put, request);
-  await damageLast(v);
-  expect(await v.call<string>(put, request, { token })).toMatchObject({
-    warnings: [expect.stringContaining('restrictions')],
-  });
 });
 
 it('a write with check-and-set does not replace a damaged policy', async () => {

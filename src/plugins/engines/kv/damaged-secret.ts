@@ -48,7 +48,7 @@ export function mayPurgeDamaged(c: DroppingContext & SecretContext, path: string
   return mayDropDamaged(c, location, `${c.mount.path}/metadata/${path}`);
 }
 
-/** Lets a write start from nothing if the secret's metadata is damaged. Its handler must read that before it writes. */
+/** Lets a deletion or a restore start from nothing if the secret's metadata is damaged. Its handler must read that before it writes. */
 export function replacingDamaged(order: RotationOrder, operation: Operation): Operation {
   const { run } = operation;
   invariant(run.kind === 'write', 'The handler needs a transaction');
@@ -58,6 +58,11 @@ export function replacingDamaged(order: RotationOrder, operation: Operation): Op
     if (!provesDamage(error) || request['cas'] !== undefined) throw error;
     if (!mayPurgeDamaged(c, path)) throw error;
     if (operation.capability === 'delete') await requireNoIntactVersion(c, path);
+    else if (c.isRepair !== true)
+      throw new StrongroomError(
+        'barrier.tampered',
+        'Cannot write the secret: its metadata cannot be decrypted. Restore it from a backup, or first delete it for good with "strongroom kv metadata delete"',
+      );
     await purgeSecret(order, c, path);
     c.afterCommit(() => c.log.warn({ operation: operation.name }, PURGED));
     const response = await run.handle(c, request);

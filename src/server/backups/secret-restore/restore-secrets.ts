@@ -208,6 +208,7 @@ async function takeOne(step: Step, path: string): Promise<RestoredSecret> {
     const { version, warnings }: HandlerResponseOf<'kv.put'> = await context.delegate({
       operation: 'kv.put',
       payload: { mount: request.mount, path, ...value.put },
+      isRepair: true,
       asCallerIn: context.inNamespace(request.namespace).namespace,
     });
     // A secret that was written is always named.

@@ -95,6 +95,8 @@ export interface WriteContext extends AuthorisedContext<StorageTransaction> {
   readonly growthBytesMax?: number | undefined;
   /** If the write brings back a deleted setting: its last values, and what its declaration has saved. */
   readonly undeleted?: Payload | undefined;
+  /** See `DelegatedRequest.isRepair`. */
+  readonly isRepair?: boolean | undefined;
   /** Runs on this node after the commit and before the response, for example to wake a duty. */
   afterCommit(task: () => void): void;
 }
@@ -106,6 +108,8 @@ export interface DelegatedRequest {
   readonly token?: string;
   /** Sends it to this namespace with the token of the first request. */
   readonly asCallerIn?: NamespaceRef;
+  /** For the write of a restore, which may replace a damaged record. */
+  readonly isRepair?: boolean | undefined;
   /** For the write that brings back a deleted setting. `settle` runs in the transaction that creates it. */
   readonly undeleted?:
     | { readonly saved: Payload; settle?(storage: StorageTransaction): void }

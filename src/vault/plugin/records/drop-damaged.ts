@@ -6,10 +6,10 @@ import type { WriteContext } from '../operations/contexts.ts';
 export type DroppingContext = Pick<WriteContext, 'storage' | 'caller' | 'namespace' | 'wrapMs'>;
 
 /**
- * Whether a request that deletes or overwrites this very record may drop it, because nobody can decrypt it.
+ * Whether a request that deletes or restores this very record may drop it, because nobody can decrypt it.
  *
- * For every other request such a record is an error, and never absent, because it may have forbidden something. An
- * overwrite loses its restrictions, too, so it needs the right to delete the record. The transaction has read the
+ * For every other request such a record is an error, and never absent, because it may have forbidden something. A
+ * restore loses its restrictions, too, so it needs the right to delete the record. The transaction has read the
  * record, so it conflicts if a restore or another leader replaces that meanwhile.
  *
  * @param deletedAt the path for policies at which the record is deleted.

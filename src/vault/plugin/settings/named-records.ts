@@ -98,7 +98,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     this.#options.store.put(c, this.spelled(name), record);
   }
 
-  /** Deletes the record that a request deletes or overwrites, if `mayDropDamaged` allows it. @returns warnings */
+  /** Deletes the record that a request deletes, or replaces as a whole, if `mayDropDamaged` allows it. @returns warnings */
   async dropDamaged(c: WriteContext, request: Payload): Promise<readonly string[]> {
     // The current version is unknown, so no check-and-set can succeed.
     if (request['cas'] !== undefined) return [];
@@ -135,7 +135,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
       ...options.responseFields,
       ...(warningsFor && { warnings }),
     };
-    const operation: Operation = defineOperation({
+    return defineOperation({
       ...this.putFace(options),
       request: { ...request, ...options.requestFields } as MessageSpec,
       response,
@@ -143,25 +143,20 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         kind: 'write',
         handle: async (c, payload: Payload) => {
           const name = this.spelled(this.#nameIn(payload));
-          const ofDamage = await this.dropDamaged(c, payload);
           const before = options.ignoresStored ? undefined : this.read(this.#in(c), name);
           const input = payload as MessageOf<Input>;
           const noted: string[] = [];
           const record = await changed(c, input, before, name, (notes) => noted.push(...notes));
           this.write(this.#in(c), name, withSpellings(c, payload, before, record));
           const answer = options.answer?.(c, record, name) ?? {};
-          if (warningsFor === undefined)
-            return ofDamage.length > 0 && 'warnings' in operation.response
-              ? { ...answer, warnings: ofDamage }
-              : answer;
+          if (warningsFor === undefined) return answer;
           return {
             ...answer,
-            warnings: [...ofDamage, ...(await warningsFor(c, record, name, input)), ...noted],
+            warnings: [...(await warningsFor(c, record, name, input)), ...noted],
           };
         },
       },
     });
-    return operation;
   }
 
   /** Like `put`, but fields that a request omits keep their values, or get their defaults in a new record. */

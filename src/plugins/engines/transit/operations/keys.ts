@@ -56,7 +56,6 @@ function create(managed: ManagedKeys, prepare: PrepareUse): Operation {
       kind: 'write',
       async handle(c, request) {
         const name = keys.spelled(request.name);
-        const ofDamage = await keys.dropDamaged(c, request);
         const known = keys.read(c, name);
         if (known === undefined) {
           const key =
@@ -64,8 +63,7 @@ function create(managed: ManagedKeys, prepare: PrepareUse): Operation {
               ? addManagedKey(c, managed, name, request)
               : await addKey(c, name, newKeyRecord(request, request.keySize));
           if (isMlDsa(key.type)) await prepare('mldsa', c.signal);
-          const created = await describeChangedKey(c, name, key);
-          return ofDamage.length === 0 ? created : { ...created, warnings: ofDamage };
+          return await describeChangedKey(c, name, key);
         }
         const warnings = [`key ${name} already existed, and is unchanged`];
         return { ...(await describeChangedKey(c, name, known)), warnings };
@@ -101,10 +99,10 @@ function remove(): Operation {
       dropVersions(c, name);
     },
     async droppedDamaged(c, name) {
-      // Programs create their key at each start, and whether this one may be deleted is unknown.
+      // Whether this key may be deleted is unknown.
       if (await hasIntactRecord(c.storage, c.mount.area(VERSION), [name]))
         throw refused(
-          'delete or replace',
+          'delete',
           'its settings cannot be decrypted, but it has intact versions. Restore a backup, or delete the key with all versions by "strongroom operator damaged delete"',
         );
       dropVersions(c, name);
