@@ -12,7 +12,7 @@ test('a node compresses real records to a sixth or less, and the commands still 
 }) => {
   const folder = temporaryFolder();
   const path = join(folder, 'audit.log');
-  const audit = { files: [{ name: 'file', path, rotate: true, compress: true }] };
+  const audit = { files: [{ name: 'file', path, rotate: true }] };
   const cluster = await TestCluster.start({ voters: 1, config: { audit } });
   const node = cluster.node(1);
   /** The volume is too large to wait for the node's own rotation. */

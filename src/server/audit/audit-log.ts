@@ -26,15 +26,17 @@ export async function openAuditLog(parts: Needs<'records'>, closers: Closers) {
   });
   for (const sink of sinks.filter((file) => isRotated(config, file))) {
     const own = targets.filter((target) => target.sink === sink);
+    const settings = config.audit.files.find(({ name }) => name === sink.name);
     const rotation = new AuditRotation({
       sink,
       targets: own,
+      ageMinMs: settings?.ageMinMs,
       log: log.child({ part: 'audit' }),
       metrics,
     });
     const job = { name: 'audit-rotation', everyMs: ROTATION_LOOK_MS, run: () => rotation.run() };
     closers.own('audit rotation', new BackgroundJob(parts, job));
-    if (config.audit.files.find(({ name }) => name === sink.name)?.compress !== true) continue;
+    if (settings?.compress === false) continue;
     const compression = new BackgroundJob(parts, {
       name: 'audit-compression',
       everyMs: COMPRESSION_RETRY_MS,

@@ -1,10 +1,11 @@
 /**
  * Keeps an audit file from filling its volume. Records are only deleted when the volume needs their space, and when
- * no target waits for them. Only sizes decide, so a wrong clock deletes nothing.
+ * no target waits for them. Without a target they must also have a least age, or any client could push them out by
+ * sending requests. The age only prevents deletions, so a wrong clock deletes nothing that the sizes would keep.
  */
 import { rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { type Cancellation, Semaphore } from '../../lib/index.ts';
+import { type Cancellation, Semaphore, systemClock } from '../../lib/index.ts';
 import type { Counter, Logger, Metrics } from '../../lib/telemetry/index.ts';
 import {
   compressRotated,
@@ -12,7 +13,7 @@ import {
   rotatedFiles,
   type Shipper,
 } from '../../plugins/audit-sinks/index.ts';
-import { type Space, spaceAt } from '../machine/data-directory/space.ts';
+import { refusesBelow, type Space, spaceAt } from '../machine/data-directory/space.ts';
 
 /** A file is rotated at this share of its volume, or at the maximum. The other limits are multiples of that size. */
 const FILE_SHARE = 1 / 100;
@@ -21,11 +22,14 @@ const FILE_BYTES_MAX = 1024 ** 3;
 const FREE_FILES = 25;
 /** The newest records always stay, so that a program that fills the volume cannot erase the log. */
 const RETAINED_FILES = 5;
+const AGE_MIN_MS = 7 * 86_400_000;
 
 export interface AuditRotationOptions {
   readonly sink: FileSink;
   /** The targets that receive this sink's records. */
   readonly targets: readonly Pick<Shipper, 'name' | 'arrived'>[];
+  /** How long records stay if there is no target. */
+  readonly ageMinMs?: number | undefined;
   readonly log: Logger;
   readonly metrics: Metrics;
   /** Measures the volume of a folder. The default asks the operating system. */
@@ -69,6 +73,9 @@ export class AuditRotation {
           'The disk is filling up, and the oldest audit file cannot be deleted',
         );
       this.#obstacle = obstacle;
+      // The last space is left to the Raft log, which would stop the node, and could not wait for a file to age.
+      const isFull = freeBytes < Math.min(refusesBelow({ sizeBytes }) / 4, fileBytes);
+      sink.isDiskFull = isFull && obstacle !== undefined;
     } finally {
       if (sink.fileBytes >= fileBytes) await sink.rotate();
     }
@@ -82,14 +89,17 @@ export class AuditRotation {
   /** Deletes the oldest files. Returns the reason if it cannot, and an operator can help. */
   async #free(lackingBytes: number, retainedBytes: number): Promise<string | undefined> {
     if (lackingBytes <= 0) return undefined;
-    const { sink, targets } = this.#options;
+    const { sink, targets, ageMinMs = AGE_MIN_MS } = this.#options;
     const files = await Promise.all(
-      (await rotatedFiles(sink.target)).map(async (file) => ({
-        ...file,
-        bytes: (await stat(file.path)).size,
-      })),
+      (await rotatedFiles(sink.target)).map(async (file) => {
+        const { size, mtimeMs } = await stat(file.path);
+        return { ...file, bytes: size, mtimeMs };
+      }),
     );
     const storedBytes = files.reduce((sum, { bytes }) => sum + bytes, sink.fileBytes);
+    // A file is older than its successors, even if a wrong clock has dated it later.
+    const oldUntil =
+      files.findLast(({ mtimeMs }) => systemClock.wallMs() - mtimeMs >= ageMinMs)?.last ?? 0;
     let freedBytes = 0;
     for (const { path, last, bytes } of files) {
       if (freedBytes >= lackingBytes) break;
@@ -102,6 +112,8 @@ export class AuditRotation {
           ? `${path} also has the newest records: move it to an archive`
           : undefined;
       }
+      if (targets.length === 0 && ageMinMs > 0 && last > oldUntil)
+        return `${path} is too recent and was not forwarded: archive it, enlarge the volume, or lower ageMinMs in audit.files`;
       await this.#delete(path, last);
       freedBytes += bytes;
     }
@@ -110,6 +122,7 @@ export class AuditRotation {
 
   async #delete(path: string, last: number): Promise<void> {
     const { sink, log } = this.#options;
+    sink.isDiskFull = false;
     const record = async () => {
       if (this.#recorded !== last) await sink.recordDeletion(last);
       this.#recorded = last;

@@ -254,6 +254,7 @@ export const nodeConfigSchema = z
               sync: z.boolean().default(false),
               rotate: z.boolean().optional(),
               compress: z.boolean().optional(),
+              ageMinMs: milliseconds(0, LIFE_MS_MAX).optional(),
             }),
           )
           .max(LIST_ITEMS_MAX)

@@ -5,6 +5,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
@@ -33,7 +34,10 @@ const ROUND = 10;
 const START_MS = Date.UTC(2026, 0);
 
 /** A sink on a volume that contains its files and `otherBytes`. */
-async function volume(more: Partial<FileSinkOptions> = {}) {
+async function volume(
+  more: Partial<FileSinkOptions> = {},
+  age: { ageMinMs?: number } = { ageMinMs: 0 },
+) {
   const folder = temporaryFolder();
   const path = folder.path('audit.log');
   const sink = await openFileSink({ ...sinkOptions(path), ...more });
@@ -43,7 +47,14 @@ async function volume(more: Partial<FileSinkOptions> = {}) {
     readdirSync(dirname(path)).reduce((sum, name) => sum + statSync(folder.path(name)).size, 0);
   const freeBytes = () => VOLUME_BYTES - self.otherBytes - usedBytes();
   const spaceOf = async () => ({ sizeBytes: VOLUME_BYTES, freeBytes: freeBytes() });
-  const rotation = new AuditRotation({ sink, targets, log, metrics: quietMetrics, spaceOf });
+  const rotation = new AuditRotation({
+    sink,
+    targets,
+    log,
+    metrics: quietMetrics,
+    spaceOf,
+    ...age,
+  });
   const files = async () => (await chainFiles(path)).map((file) => file.path);
   let written = 0;
   const record = () => {
@@ -145,6 +156,35 @@ test('records stay until every target has them, and the log names the target onc
 
   siem.arrived = disk.sink.head().sequence;
   await disk.rotation.run();
+  expect(disk.freeBytes()).toBeGreaterThan(0.24 * VOLUME_BYTES);
+});
+
+test('a flood of requests is refused before it pushes out a record of the last week, or fills the disk', async () => {
+  await using disk = await volume({}, {});
+  await expect(disk.rounds(120)).rejects.toMatchObject({ code: 'audit.sink-failed' });
+  expect(disk.freeBytes()).toBeGreaterThan(0);
+  expect(await disk.verify()).toMatchObject({ isIntact: true, firstSequence: 1 });
+  expect(disk.log.error.mock.lastCall?.[0]).toEqual({
+    sink: 'main',
+    obstacle: expect.stringContaining('ageMinMs'),
+  });
+
+  const [first = '', second = '', third = ''] = await disk.files();
+  const date = (file: string, days: number) =>
+    utimesSync(file, 0, Date.now() / 1000 + days * 86_400);
+  date(first, 365);
+  date(second, -7.1);
+  date(third, -6.9);
+  await disk.rotation.run();
+  await disk.rotation.run();
+  await disk.write();
+  expect(await disk.verify(true)).toMatchObject({ isIntact: true, firstSequence: 2 * ROUND + 1 });
+});
+
+test('recent records are deleted if a target has them', async () => {
+  await using disk = await volume({}, {});
+  disk.targets.push({ name: 'siem', arrived: Number.POSITIVE_INFINITY });
+  await disk.rounds(80);
   expect(disk.freeBytes()).toBeGreaterThan(0.24 * VOLUME_BYTES);
 });
 

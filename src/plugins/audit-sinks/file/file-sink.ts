@@ -60,6 +60,8 @@ export interface FileSink extends AuditSink {
   /** False from a failed or hanging write until the next successful one. */
   readonly isHealthy: boolean;
   onHealthChange(listener: () => void): () => void;
+  /** While this is set, each write fails, so that the rest of the volume stays free. */
+  isDiskFull: boolean;
   /**
    * Opens the file by its name again after log rotation has moved it. The chain continues in the new file. Waits for
    * the write in progress.
@@ -152,6 +154,7 @@ async function endOfRotated({
 class ChainedFileSink implements FileSink {
   readonly kind = 'file';
   readonly hasLostEnd: boolean;
+  isDiskFull = false;
   readonly #options: FileSinkOptions;
   readonly #records: Counter;
   readonly #failures: Counter;
@@ -449,6 +452,7 @@ class ChainedFileSink implements FileSink {
   }
 
   async #write(bytes: Buffer): Promise<void> {
+    if (this.isDiskFull) throw new Error('the disk is full');
     const { handle } = this.#file;
     await this.#repair();
     let done = 0;
