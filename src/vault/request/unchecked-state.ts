@@ -32,6 +32,6 @@ export function mayIssueHere({ backend, clock }: RequestDeps): boolean {
 }
 
 /** A worker has no first check, because its copy comes from a checked snapshot. */
-function isUnchecked({ whenChecked, store }: VaultBackend): boolean {
-  return whenChecked !== undefined && store.checkedAtMs === undefined;
+function isUnchecked(backend: VaultBackend): boolean {
+  return backend.whenChecked !== undefined && backend.store.checkedAtMs === undefined;
 }
