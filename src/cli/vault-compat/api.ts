@@ -7,6 +7,7 @@ import {
   caOption,
   connectFailureIn,
   consistencyHeader,
+  isSameToken,
   type Payload,
   parseExactly,
   responseText,
@@ -187,7 +188,7 @@ export class Api {
     if (this.#printRequest === undefined) return;
     const url = this.#urlOf(unsent.path);
     const isOwnToken = !('x-vault-token' in (unsent.headers ?? {}));
-    const isOfVault = this.token === vaultToken(this.#io);
+    const isOfVault = isSameToken(this.token, vaultToken(this.#io));
     const program = isOfVault ? 'vault' : 'strongroom';
     const tokenCommand = isOwnToken ? `${program} print token` : undefined;
     const headers = { ...this.#headers, ...this.#ownToken(), ...unsent.headers };

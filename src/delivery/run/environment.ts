@@ -1,3 +1,5 @@
+import { isSameToken } from '../../lib/index.ts';
+
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface EnvironmentOptions {
@@ -28,12 +30,12 @@ export function environmentWith(
 ): Readonly<Record<string, string>> {
   const unseen = [...ownTokens, ...hidden];
   const credentials = [...tokens, ...ownTokens.map((name) => own[name]?.trim() ?? '')].filter(
-    (credential) => credential !== '' && credential !== passedToken,
+    (credential) => credential !== '' && !isSameToken(credential, passedToken),
   );
   const hasCredential = (name: string, value: string) =>
     credentials.some((credential) =>
       credential.length < UNIQUE_LENGTH_MIN
-        ? /token/i.test(name) && value.trim() === credential
+        ? /token/i.test(name) && isSameToken(value.trim(), credential)
         : value.includes(credential),
     );
   const left = Object.entries(own).flatMap(([name, value]) => {
