@@ -36,6 +36,48 @@ function markedIfAltered(token: string): string {
   return isExact ? token : JSON.stringify(MARK + checked(token));
 }
 
+/** A number beyond 2^53, such as a 64-bit id. It converts to the text that was written, also in JSON. */
+export class LongNumber {
+  readonly #text: string;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  toString(): string {
+    return this.#text;
+  }
+
+  toJSON(): string {
+    return this.#text;
+  }
+}
+
+/** `JSON.parse` for claims and ids, in which two long numbers must never become one. Other numbers stay numbers. */
+export function parseIds(
+  json: string,
+  convert: (text: string) => unknown = (text) => new LongNumber(text),
+): unknown {
+  if (!MAY_BE_ALTERED.test(json)) return JSON.parse(json);
+  const marked = json.replace(TOKEN, (token) =>
+    Math.abs(Number(token)) > Number.MAX_SAFE_INTEGER
+      ? JSON.stringify(MARK + checked(token))
+      : token,
+  );
+  if (marked === json) return JSON.parse(json);
+  return JSON.parse(marked, (_, value: unknown) => {
+    const plain = plainNumber(value);
+    return plain === value ? value : convert(String(plain));
+  });
+}
+
+/** The text of a string or number from `parseIds`; undefined for any other value. */
+export function idText(value: unknown): string | undefined {
+  const isId =
+    typeof value === 'string' || typeof value === 'number' || value instanceof LongNumber;
+  return isId ? value.toString() : undefined;
+}
+
 /** `JSON.stringify`, with marked numbers written as they were read. */
 export function stringifyExactly(value: unknown, gap?: number): string {
   return JSON.stringify(value, undefined, gap).replace(MARKED, '$1');

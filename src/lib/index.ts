@@ -77,7 +77,15 @@ export {
   StrongroomError,
 } from './errors/strongroom-error.ts';
 export type { ErrorTraits } from './errors/traits.ts';
-export { parseExactly, parseExactlyInSteps, plainNumber, stringifyExactly } from './exact-json.ts';
+export {
+  idText,
+  LongNumber,
+  parseExactly,
+  parseExactlyInSteps,
+  parseIds,
+  plainNumber,
+  stringifyExactly,
+} from './exact-json.ts';
 export { FairQueue, type Requester } from './fair-queue.ts';
 export { isOpenToOthers } from './file-readers.ts';
 export { correctFlippedBit, crcPolynomials, isWithinOneBit } from './flipped-bit.ts';

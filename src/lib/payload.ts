@@ -7,9 +7,12 @@ export function isPayload(value: unknown): value is Payload {
 }
 
 /** Parses a JSON object; undefined for any other text. The parser's error is dropped, because it quotes the input. */
-export function jsonObjectIn(text: string): Payload | undefined {
+export function jsonObjectIn(
+  text: string,
+  parse: (json: string) => unknown = JSON.parse,
+): Payload | undefined {
   try {
-    const parsed: unknown = JSON.parse(text);
+    const parsed = parse(text);
     return isPayload(parsed) ? parsed : undefined;
   } catch {
     return undefined;

@@ -1,3 +1,4 @@
+import { putEntity, readEntity } from '../../src/vault/identity/entities.ts';
 import type { StorageTransaction } from '../../src/vault/index.ts';
 import {
   decodeRecord,
@@ -38,5 +39,18 @@ export async function forgetInTokens(
       const { [field]: _, ...former } = decodeRecord<TokenRecord>(stored);
       putToken(storage, ROOT_NAMESPACE, hash, former as TokenRecord);
     }
+  });
+}
+
+/** Makes an entity's aliases look as if a release had stored them that misread some names. */
+export async function forgetExactAliases(
+  vault: Pick<VaultFixture, 'store' | 'backend'>,
+  entityId: string,
+): Promise<void> {
+  await changeStored(vault, (storage) => {
+    const entity = readEntity(storage, ROOT_NAMESPACE, entityId);
+    if (entity === undefined) throw new Error('There is no such entity');
+    const aliases = entity.aliases.map(({ isExact: _, ...alias }) => alias);
+    putEntity(storage, ROOT_NAMESPACE, { ...entity, aliases }, entity);
   });
 }

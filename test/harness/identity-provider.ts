@@ -2,7 +2,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+import { CompactSign, exportJWK, generateKeyPair } from 'jose';
 import { testIdentity } from './tls.ts';
 
 export type Claims = Readonly<Record<string, unknown>>;
@@ -135,7 +135,7 @@ export async function startIdentityProvider(options: {
       const given = Object.fromEntries(
         Object.entries(whole).filter(([, one]) => one !== undefined),
       );
-      return new SignJWT(given)
+      return new CompactSign(Buffer.from(JSON.stringify(given)))
         .setProtectedHeader({ alg: 'ES256', kid: key.kid, ...header })
         .sign(key.pair.privateKey, { crit: { 'unheard-of': true } });
     },

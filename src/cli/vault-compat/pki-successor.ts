@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import {
   authorityIn,
+  commonNameIn,
   type Extensions,
   nameConstraintsIn,
   nameParts,
@@ -22,7 +23,7 @@ export function successorOf({ raw, publicKey }: X509Certificate): JsonObject {
     attributes.flatMap(({ id, text }) => (id === nameParts[part] ? [text] : []));
   const { modulusLength, namedCurve = '' } = publicKey.asymmetricKeyDetails ?? {};
   return {
-    common_name: all('commonName')[0] ?? '',
+    common_name: commonNameIn(subject),
     organization: all('organization'),
     ou: all('ou'),
     country: all('country'),

@@ -29,7 +29,7 @@ export {
   time,
 } from './der-writer.ts';
 export {
-  commonNamesIn,
+  commonNameIn,
   distinguishedName,
   orderedName,
   readAttributes,

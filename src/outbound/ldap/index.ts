@@ -16,4 +16,5 @@ export {
   warningsOfSettings,
 } from './directory-settings.ts';
 export { inFilter, inName } from './escape.ts';
+export { readDn } from './read-dn.ts';
 export { causeCodeOf, closedAccountCodes, resultCodeOf, resultCodes } from './result-codes.ts';

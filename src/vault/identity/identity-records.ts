@@ -80,6 +80,8 @@ export interface AliasRecord {
   readonly updatedAtMs: number;
   /** Entities to which the alias belonged before they were merged. */
   readonly mergedFrom?: readonly string[];
+  /** The name is known not to be a misreading of other names. Absent in older records. */
+  readonly isExact?: true;
 }
 
 /** The auth method of an alias, as it was when the alias was created or last used. */

@@ -23,6 +23,7 @@ import {
   isStoppedAgent,
 } from './identity-records.ts';
 import { GROUPS_OF_ONE_MAX, identityOf } from './known-identity.ts';
+import { requireNotMisread } from './misread-alias.ts';
 import { groupAliasKey } from './names.ts';
 
 /** The longest alias name. The full name is stored once, and returned in lookups. */
@@ -41,7 +42,7 @@ export interface LoginScope {
  * Returns the identity of a successful login, and creates an entity at the first login. This runs in the login's
  * transaction. If two first logins happen together, one is retried and finds the entity that the other created.
  * @param groups the person's groups, as the auth method names them.
- * @throws StrongroomError `auth.wrong-credentials` if the entity is disabled.
+ * @throws StrongroomError `auth.wrong-credentials` if the entity is disabled, or may be somebody else's.
  */
 export function entityOfLogin(
   storage: StorageTransaction,
@@ -59,6 +60,8 @@ export function entityOfLogin(
     throw wrongCredentials(
       `Its entity ${known.id} is a stopped AI agent: register it again, or release it at agent-registry/release`,
     );
+  if (known === undefined || alias.misreadAs === alias.name)
+    requireNotMisread(storage, scope, alias);
   const before = known ?? newEntity(storage, scope, alias);
   const own = aliasAt(before, mount, alias.name);
   // Older aliases lack a case-insensitive key, so it is added here.
@@ -89,6 +92,7 @@ function newEntity(
     customMetadata: {},
     createdAtMs: nowMs,
     updatedAtMs: nowMs,
+    isExact: true,
   };
   const entity = { ...newEntityRecord(random, nowMs, id), aliases: [alias] };
   putAliasIndex(storage, namespace, alias, entity.id);

@@ -36,7 +36,7 @@ export async function plainEntityTest(
 }
 
 /** Earlier releases don't set `isManaged`, so everything else must be as a first login leaves it, too. */
-function isAsLoginMadeIt(entity: EntityRecord): boolean {
+export function isAsLoginMadeIt(entity: EntityRecord): boolean {
   const { id, name, aliases, policies, metadata, mergedIds, createdAtMs } = entity;
   const [alias, second] = aliases;
   const hasOnlyItsLogin =

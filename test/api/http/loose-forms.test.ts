@@ -36,6 +36,17 @@ it.each([
   expect(() => Fields.ofObject({ value })[kind]('value')).toThrow('field "value" is not');
 });
 
+it('a long number in a text, list or map keeps all its digits', () => {
+  const id = '7310000000000000101';
+  const sent = { text: id, list: `[${id}]`, map: `{"a":${id}}` };
+  const fields = new Fields(new Map(Object.entries(sent)));
+  expect([fields.text('text'), fields.list('list'), fields.map('map')]).toEqual([
+    id,
+    [id],
+    { a: id },
+  ]);
+});
+
 it('every declared map gets the same value from a list of maps as from one map', () => {
   const differing = new Set<string>();
   for (const { request } of plugins().flatMap(({ operations }) => operations))

@@ -9,6 +9,7 @@ import { cert } from '../../../src/plugins/auth/index.ts';
 import { certificateReader } from '../../../src/server/cluster/certificates/index.ts';
 import { warningOf } from '../../api/http/http-vault.ts';
 import { type CertificateOptions, type Issued, issue, revoke } from '../../harness/certificates.ts';
+import { forgetExactAliases } from '../../harness/change-stored.ts';
 import { outageTokenLife } from '../../harness/outage.ts';
 import { startTlsVault, type TlsVault } from '../../harness/tls-vault.ts';
 import { x509 } from '../../harness/x509.ts';
@@ -61,6 +62,27 @@ describe('a login by certificate', () => {
     await role('plain', { certificate: ca.certificate, display_name: '' });
     expect((await tls.ask('GET auth/cert/certs/plain')).json.data.display_name).toBe('plain');
     await tls.ask('DELETE auth/cert/certs/plain');
+  });
+
+  it.each([
+    (user: string) => `DC=test, DC=corp, CN=Users, CN=${user}`,
+    (user: string) => `CN=${user}, CN=Users, DC=corp, DC=test`,
+  ])('tells apart the users in a container of Active Directory, in either order', async (name) => {
+    const enter = async (user: string) => (await login(await make({ name: name(user) }))).json.auth;
+    const ana = await enter('ana');
+    const bob = await enter('bob');
+    expect([ana.metadata.common_name, bob.metadata.common_name]).toEqual(['ana', 'bob']);
+    expect(ana.entity_id).not.toBe(bob.entity_id);
+  });
+
+  it('does not free the users of a container from the restrictions of an entity that they shared', async () => {
+    const shared = (await login(await make({ name: 'CN=Temps' }))).json.auth.entity_id;
+    await forgetExactAliases(tls.vault, shared);
+    expect(await isLetIn({ name: 'CN=Temps, CN=cy' })).toBe(true);
+    await tls.ask(`POST identity/entity/id/${shared}`, { policies: 'no-payroll' });
+    expect(await isLetIn({ name: 'CN=Temps, CN=di' })).toBe(false);
+    await tls.ask(`DELETE identity/entity/id/${shared}`);
+    expect(await isLetIn({ name: 'CN=Temps, CN=di' })).toBe(true);
   });
 
   it('gives policies the names in the certificate only if the method is set to', async () => {

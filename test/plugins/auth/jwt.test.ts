@@ -3,6 +3,7 @@ import { SignJWT, UnsecuredJWT } from 'jose';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { jwt } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault, warningOf } from '../../api/http/http-vault.ts';
+import { forgetExactAliases } from '../../harness/change-stored.ts';
 import {
   type Claims,
   type IdentityProvider,
@@ -45,6 +46,7 @@ const role = (name: string, body: object) =>
     token_policies: 'team',
     ...body,
   });
+const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
 const good: Claims = { sub: 'ana', aud: 'vault' };
 const login = (token: string, name?: string) =>
   http.ask('POST /v1/auth/jwt/login', { role: name, jwt: token }, nobody);
@@ -270,6 +272,40 @@ describe('a login by a signed token', () => {
   });
 });
 
+describe('a numeric claim beyond 2^53', () => {
+  const enter = async (id: string, name = 'by-id') =>
+    await login(await provider.sign({ ...good, id: rawJSON(id) }), name);
+  beforeAll(async () => {
+    await role('by-id', { user_claim: 'id', claim_mappings: { id: 'id' } });
+  });
+
+  it('names one person, whose token can be renewed', async () => {
+    const { auth } = (await enter('7310000000000000101')).json;
+    expect(auth.metadata.id).toBe('7310000000000000101');
+    expect((await enter('7310000000000000102')).json.auth.entity_id).not.toBe(auth.entity_id);
+    const own = { 'x-vault-token': auth.client_token };
+    expect((await http.ask('POST /v1/auth/token/renew-self', {}, own)).status).toBe(200);
+  });
+
+  it('matches only its own bound claim', async () => {
+    await role('one-id', { bound_claims: { id: rawJSON('7310000000000000101') } });
+    expect((await enter('7310000000000000101', 'one-id')).status).toBe(200);
+    expect((await enter('7310000000000000102', 'one-id')).status).toBe(400);
+  });
+
+  it('leads to an entity under a rounded number only once its alias is confirmed', async () => {
+    const rounded = '7320000000000000000';
+    const shared = (await enter(rounded)).json.auth.entity_id;
+    await forgetExactAliases(http.vault, shared);
+    expect((await enter(rounded)).status).toBe(400);
+    expect((await enter('7320000000000000001')).json.auth.entity_id).not.toBe(shared);
+    const [alias] = (await http.ask(`GET /v1/identity/entity/id/${shared}`)).json.data.aliases;
+    await http.ask(`POST /v1/identity/entity-alias/id/${alias.id}`, { name: rounded });
+    expect((await enter(rounded)).json.auth.entity_id).toBe(shared);
+    expect((await enter('7320000000000000002')).status).toBe(200);
+  });
+});
+
 describe('a login with a browser', () => {
   const redirect_uri = 'http://localhost:8250/oidc/callback';
   beforeEach(async () => {
@@ -310,6 +346,16 @@ describe('a login with a browser', () => {
     const { json } = await finish(back, { client_nonce: 'mine' });
     expect(json.auth).toMatchObject({ policies: ['default', 'people'], metadata: { role: 'all' } });
     expect((await finish(back, { client_nonce: 'mine' })).status).toBe(400);
+  });
+
+  it('keeps all digits of a long number in the user info', async () => {
+    const { userInfo } = provider;
+    provider.forged = { sub: 'ana' };
+    provider.userInfo = { sub: 'ana', id: rawJSON('7310000000000000101') };
+    await http.ask('POST /v1/auth/oidc/role/all', { claim_mappings: { id: 'id' } });
+    const { json } = await finish(await browse((await begin()).url), { client_nonce: 'mine' });
+    provider.userInfo = userInfo;
+    expect(json.auth.metadata.id).toBe('7310000000000000101');
   });
 
   it('accepts a token with several audiences, if this vault requested it', async () => {

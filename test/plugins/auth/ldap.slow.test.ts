@@ -70,6 +70,38 @@ describe.skipIf(!hasDirectory)('a login with a directory', () => {
     expect(json.data).toMatchObject({ userattr: 'cn', tls_min_version: 'tls12' });
   });
 
+  it('finds groups by names with escapes, and takes no name of a group for a reference', async () => {
+    const folder = `ou=groups,${directory.base}`;
+    const names = ['Temps, outside', 'C++', '#ops', 'Bär'];
+    await person('tom', 'right');
+    await write(
+      `uid=tom,${people()}`,
+      'seeAlso',
+      ...names.map((cn) => `cn=${inName(cn)},${folder}`),
+    );
+    for (const [at, name] of names.entries())
+      await http.ask(`POST /v1/auth/ldap/groups/${encodeURIComponent(name)}`, {
+        policies: `p${at}`,
+      });
+    const cn = 'cn=Shop Admins,ou=x';
+    const member = `uid=tom,${people()}`;
+    await directory.admin.add(`cn=${inName(cn)},${folder}`, {
+      objectClass: 'groupOfNames',
+      cn,
+      member,
+    });
+    expect((await login('tom', 'right')).json.auth.policies).toEqual(['default', 'people']);
+    const { groupfilter } = (await http.ask('GET /v1/auth/ldap/config')).json.data;
+    await configure({
+      groupdn: people(),
+      groupfilter: '(uid={{.Username}})',
+      groupattr: 'seeAlso',
+    });
+    const { json } = await login('tom', 'right');
+    await configure({ groupdn: folder, groupfilter, groupattr: 'cn' });
+    expect(json.auth.policies).toEqual(['default', 'p0', 'p1', 'p2', 'p3', 'people']);
+  });
+
   it('gives the policies of the mount, of the person and of their groups', async () => {
     const { json } = await login('ana', 'right');
     expect(json.auth.policies).toEqual(['admins', 'default', 'own', 'people']);

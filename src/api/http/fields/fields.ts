@@ -4,6 +4,7 @@ import {
   isPayload,
   type Payload,
   parseExactly,
+  parseIds,
   stringifyExactly,
 } from '../../../lib/index.ts';
 import { HttpFault } from '../message.ts';
@@ -143,6 +144,13 @@ export class Fields {
     return this.#parsed.get(name) ?? undefined;
   }
 
+  /** The value of a field that should contain texts, with a long number as the digits that the client wrote. */
+  #texts(name: string): unknown {
+    const value = this.value(name);
+    const json = typeof value === 'string' ? '' : (this.json(name) ?? '');
+    return /\d{16}/.test(json) ? parseIds(json, String) : value;
+  }
+
   /** The value of a field that should be an object. HCL turns each block into a list of objects, so these are merged. */
   object(name: string): unknown {
     const value = this.value(name);
@@ -162,7 +170,7 @@ export class Fields {
   }
 
   text(name: string): string | undefined {
-    const value = this.value(name);
+    const value = this.#texts(name);
     if (value === undefined || typeof value === 'string') return value;
     if (typeof value === 'number' || typeof value === 'boolean') return String(value);
     throw unfit(name, 'a string');
@@ -217,7 +225,7 @@ export class Fields {
   }
 
   list(name: string): readonly string[] | undefined {
-    const value = this.value(name);
+    const value = this.#texts(name);
     if (value === undefined) return undefined;
     if (Array.isArray(value) && value.every(isItem)) return value.map(itemText);
     // Lua and PHP have one empty value for both lists and objects.
@@ -240,7 +248,8 @@ export class Fields {
 
   /** Reads a field as a map, from objects or a list of "name=value". @param without names to leave out. */
   map(name: string, without: readonly string[] = []): Readonly<Record<string, string>> | undefined {
-    const value = this.object(name);
+    const sent = this.#texts(name);
+    const value = isListOfObjects(sent) ? merged(sent) : sent;
     if (value === undefined) return undefined;
     if (typeof value === 'object' && !Array.isArray(value)) {
       const entries = Object.entries(value as object).filter(([key]) => !without.includes(key));
@@ -285,7 +294,7 @@ function itemText(value: unknown): string {
 function listWritten(text: string): readonly string[] | undefined {
   if (!text.startsWith('[')) return undefined;
   try {
-    const items: unknown = JSON.parse(text);
+    const items = parseIds(text, String);
     return Array.isArray(items) && items.every(isPlain) ? items.map(String) : undefined;
   } catch {
     return undefined;

@@ -172,18 +172,20 @@ function login(checker: CertificateChecker): Operation {
           const fault = role && (await checker.faultFor(c, role, presented, questions));
           if (fault !== undefined) faults.add(fault);
           if (role === undefined || fault !== undefined) continue;
-          const [{ der }] = presented;
+          const [{ der, commonName, commonNames }] = presented;
           const aliasName = aliasNameOf(presented[0]);
           const certificateMetadata = metadataOf(role, presented[0]);
           const { enableIdentityAliasMetadata } = config.current(c);
           const metadata = enableIdentityAliasMetadata ? certificateMetadata : {};
+          const [first = ''] = commonNames;
+          const misread = first === commonName ? {} : { misreadAs: first };
           const grant: TokenGrant = {
             ...grantOf(role),
             role: name,
             meta: { ...certificateMetadata, cert_name: name },
             displayName: role.displayName,
             subject: fingerprint(der),
-            ...(aliasName === '' ? {} : { alias: { name: aliasName, metadata } }),
+            ...(aliasName === '' ? {} : { alias: { name: aliasName, metadata, ...misread } }),
           };
           return (login) => login.issueToken(grant);
         }
@@ -200,6 +202,8 @@ function login(checker: CertificateChecker): Operation {
           subject === IMPORTED_LOGIN
             ? IDENTIFYING.every((name) => shown[name] === (meta[name] ?? ''))
             : fingerprint(presented[0].der) === subject;
+        if (isSame && shown['common_name'] !== (meta['common_name'] ?? ''))
+          throw wrongCredentials('The token has the entity of another common name: log in again');
         if (!isSame && !config.current(c).disableBinding)
           throw wrongCredentials('The certificate differs from the one used to log in');
         requireSamePolicies(role, policies);

@@ -12,6 +12,8 @@ export interface Certificate {
   /** The whole certificate in DER, so that only identical ones compare as equal. */
   readonly der: Uint8Array;
   readonly commonName: string;
+  /** All common names, including those of the containers above the subject. */
+  readonly commonNames: readonly string[];
   readonly organizations: readonly string[];
   readonly units: readonly string[];
   readonly dnsNames: readonly string[];

@@ -1,4 +1,5 @@
 import type { JWTPayload } from 'jose';
+import { idText } from '../../../lib/index.ts';
 import { type ProofContext, wrongCredentials } from '../../../vault/index.ts';
 import { jwtConfig } from '../jwt/config.ts';
 import { type KeyRing, UnexpectedResponse } from '../jwt/keys.ts';
@@ -104,10 +105,7 @@ function instanceIn(claims: JWTPayload): Instance | undefined {
   const google = claims['google'] as { readonly compute_engine?: unknown } | undefined;
   const found = google?.compute_engine as Readonly<Record<string, unknown>> | undefined;
   if (typeof found !== 'object' || found === null) return undefined;
-  const text = (name: string) => {
-    const value = found[name];
-    return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
-  };
+  const text = (name: string) => idText(found[name]) ?? '';
   const instance = {
     id: text('instance_id'),
     name: text('instance_name'),

@@ -1,4 +1,4 @@
-import { isLike } from '../../../lib/index.ts';
+import { idText, isLike, LongNumber, parseIds } from '../../../lib/index.ts';
 import { wrongCredentials } from '../../../vault/index.ts';
 import { isForAnybody, type JwtRole } from './roles.ts';
 
@@ -7,6 +7,8 @@ export type Claims = Readonly<Record<string, unknown>>;
 /** A person as a role identifies them by their claims. */
 export interface ClaimedIdentity {
   readonly name: string;
+  /** The name after rounding, if it is a long number. */
+  readonly misreadAs?: string;
   readonly metadata: Readonly<Record<string, string>>;
   readonly groups: readonly string[] | undefined;
 }
@@ -28,7 +30,8 @@ export function identityOf(role: JwtRole, claims: Claims): ClaimedIdentity {
   for (const [name, wanted] of Object.entries(parsed(role.boundClaims)))
     if (!isBound(role, claimAt(claims, name), wanted))
       throw wrongCredentials(`The claim ${name} does not match bound_claims of the role`);
-  const name = plain(claimAt(claims, role.userClaim));
+  const user = claimAt(claims, role.userClaim);
+  const name = plain(user);
   if (name === undefined || name === '')
     throw wrongCredentials(`The token has no claim ${role.userClaim}, the user_claim of the role`);
   if (hasExternalGroups(role, claims))
@@ -41,6 +44,7 @@ export function identityOf(role: JwtRole, claims: Claims): ClaimedIdentity {
   });
   return {
     name,
+    ...(user instanceof LongNumber ? { misreadAs: String(Number(name)) } : {}),
     metadata: Object.fromEntries(metadata) as Record<string, string>,
     groups:
       role.groupsClaim === '' ? undefined : listOf(claimAt(claims, role.groupsClaim)).map(String),
@@ -66,7 +70,7 @@ function fitsAudience(wanted: readonly string[], input: unknown): boolean {
 
 /** Parses JSON from a role, which was validated when the role was written. */
 function parsed(text: string): Claims {
-  return text === '' ? {} : (JSON.parse(text) as Claims);
+  return text === '' ? {} : (parseIds(text) as Claims);
 }
 
 function isBound(role: JwtRole, input: unknown, wanted: unknown): boolean {
@@ -102,5 +106,5 @@ function listOf(value: unknown): readonly unknown[] {
 }
 
 function plain(value: unknown): string | undefined {
-  return ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : undefined;
+  return typeof value === 'boolean' ? String(value) : idText(value);
 }

@@ -1,3 +1,4 @@
+import { parseIds } from '../../../lib/index.ts';
 import {
   IMPORTED_LOGIN,
   type IssuedToken,
@@ -21,7 +22,7 @@ export function grantTo(
   role: JwtRole,
   claims: Claims,
 ): TokenGrant {
-  const person = identityOf(role, claims);
+  const { groups, ...person } = identityOf(role, claims);
   const subject = JSON.stringify(claims);
   if (Buffer.byteLength(subject) > CLAIMS_BYTES_MAX)
     throw wrongCredentials(`The claims are longer than ${CLAIMS_BYTES_MAX} bytes`);
@@ -30,8 +31,8 @@ export function grantTo(
     meta: { ...person.metadata, role: name },
     displayName: `${mount.type}-${person.name}`,
     subject,
-    alias: { name: person.name, metadata: person.metadata },
-    ...(person.groups === undefined ? {} : { groups: person.groups }),
+    alias: person,
+    ...(groups === undefined ? {} : { groups }),
   };
 }
 
@@ -44,8 +45,12 @@ export function renewal(roles: JwtRoles) {
     const role = roles.forLogin(c, token.meta['role'] ?? '');
     if (role === undefined || jwtConfig.read(c) === undefined)
       throw wrongCredentials('The role was deleted');
-    if (token.subject !== IMPORTED_LOGIN)
-      identityOf(role, JSON.parse(token.subject || '{}') as Claims);
+    if (token.subject !== IMPORTED_LOGIN) {
+      const person = identityOf(role, parseIds(token.subject || '{}') as Claims);
+      // Logins store long numbers as strings, so one that is stored as a number was rounded.
+      if (person.misreadAs !== undefined)
+        throw wrongCredentials('The token has the entity of a rounded number: log in again');
+    }
     const isOld = c.nowMs >= token.createdAtMs + lifeTimes(c.mount.tuning ?? {}).maxMs;
     if (isOld && role.groupsClaim !== '')
       throw wrongCredentials(

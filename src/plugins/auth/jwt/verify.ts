@@ -1,4 +1,11 @@
-import { type JWTPayload, type JWTVerifyOptions, type JWTVerifyResult, jwtVerify } from 'jose';
+import {
+  base64url,
+  type JWTPayload,
+  type JWTVerifyOptions,
+  type JWTVerifyResult,
+  jwtVerify,
+} from 'jose';
+import { parseIds } from '../../../lib/index.ts';
 import { type ProofContext, wrongCredentials } from '../../../vault/index.ts';
 import { isJoseError } from '../outside/jose-errors.ts';
 import type { Claims } from './claims.ts';
@@ -87,7 +94,10 @@ export async function verifiedClaims(
     const isSvid = typeof payload.sub === 'string' && payload.sub.startsWith('spiffe://');
     const isForThis = TYPES.test(typ) || (isSvid && typ === 'JOSE');
     if (!isForThis) throw wrongCredentials('The signed token has the wrong type (typ)');
-    return { claims: payload, keys };
+    // The library rounds long numbers, so the verified text is parsed again.
+    const [, text = ''] = jwt.split('.');
+    const exact = parseIds(new TextDecoder().decode(base64url.decode(text))) as JWTPayload;
+    return { claims: exact, keys };
   } catch (error) {
     if (!isJoseError(error) && !(error instanceof TypeError)) throw error;
     throw wrongCredentials(faultOf(error));

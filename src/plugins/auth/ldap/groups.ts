@@ -1,6 +1,6 @@
 import type { Client, Entry } from 'ldapts';
 import type { StrongroomError } from '../../../lib/index.ts';
-import { resultCodeOf, resultCodes } from '../../../outbound/ldap/index.ts';
+import { readDn, resultCodeOf, resultCodes } from '../../../outbound/ldap/index.ts';
 import { pluginError, withCheck } from '../../../vault/index.ts';
 import type { LdapConfig } from './config.ts';
 import { filled } from './filter.ts';
@@ -28,7 +28,9 @@ export async function groupsOf(
   const found = await search.catch((error: unknown) => {
     throw resultCodeOf(error) === resultCodes.sizeLimitExceeded ? incomplete() : error;
   });
-  const names = new Set(found.flatMap((entry) => allTextsOf(entry, groupattr)).map(groupName));
+  const names = new Set(
+    found.flatMap((entry) => allTextsOf(entry, groupattr).map((text) => groupName(entry, text))),
+  );
   if (names.size > GROUPS_MAX) throw incomplete();
   return [...names];
 }
@@ -72,8 +74,14 @@ function incomplete(): StrongroomError {
   return withCheck(failure, check);
 }
 
-/** Returns the name of a group, which is the first part of its distinguished name. */
-function groupName(text: string): string {
-  const [, first] = /^[A-Za-z]+=((?:\\.|[^,+\\])+),/.exec(text) ?? [];
-  return first === undefined ? text : first.replace(/\\([^0-9a-fA-F])/g, '$1');
+/** The name of the group to which a value of an entry refers. A group's own name may only look like a reference. */
+function groupName(entry: Entry, value: string): string {
+  return value === nameIn(entry.dn) ? value : (nameIn(value) ?? value);
+}
+
+/** The value of the first part of a distinguished name; the common name if that part has several. */
+function nameIn(dn: string): string | undefined {
+  const [own = [], parent] = readDn(dn) ?? [];
+  const [, name] = own.find(([type]) => type === 'cn') ?? own[0] ?? [];
+  return parent && name;
 }

@@ -1,4 +1,4 @@
-import { type Payload, type StrongroomError, utf8Text } from '../../../lib/index.ts';
+import { type Payload, parseIds, type StrongroomError, utf8Text } from '../../../lib/index.ts';
 import { type OutsideRequest, sendOutside } from '../../../outbound/egress/index.ts';
 import { type ProofContext, wrongCredentials } from '../../../vault/index.ts';
 
@@ -29,7 +29,7 @@ export async function requestCloud(
     const response = await sendOutside(url, { ...request, signal: limit });
     status = response.status;
     if (status === 404) return undefined;
-    if (status === 200) return JSON.parse(utf8Text(response.bytes)) as Payload;
+    if (status === 200) return parseIds(utf8Text(response.bytes)) as Payload;
     why = `status ${status}`;
   } catch (error) {
     why = String(error);

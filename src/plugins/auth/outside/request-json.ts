@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { jsonObjectIn, type Payload, utf8Text } from '../../../lib/index.ts';
+import { jsonObjectIn, type Payload, parseIds, utf8Text } from '../../../lib/index.ts';
 import { type OutsideRequest, safeAddress, sendOutside } from '../../../outbound/egress/index.ts';
 
 /** The accepted content types. Kubernetes serves its keys only as a JWK set. */
@@ -15,7 +15,7 @@ export interface JsonResponse {
 export async function requestJson(url: URL, request: OutsideRequest): Promise<JsonResponse> {
   const headers = { accept: JSON_TYPES, ...request.headers };
   const { status, bytes } = await sendOutside(url, { ...request, headers });
-  return { status, json: isUtf8(bytes) ? jsonObjectIn(utf8Text(bytes)) : undefined };
+  return { status, json: isUtf8(bytes) ? jsonObjectIn(utf8Text(bytes), parseIds) : undefined };
 }
 
 /** Checks a URL taken from a response. A response that came over TLS must not lead to plain HTTP on this machine. */

@@ -1,3 +1,5 @@
+import { readDn } from '../../../outbound/ldap/index.ts';
+
 /** Declares the request field for a role's or library's name, which is not case-sensitive, as in Vault. */
 const named = (about: string) =>
   ({
@@ -15,7 +17,10 @@ export function accountKey(username: string): string {
   return username.normalize('NFKC').trim().replace(/\s+/g, ' ').toLowerCase();
 }
 
-/** Normalizes a distinguished name, which may also have spaces around its separators. */
+/** Normalizes a distinguished name or login name for comparisons, however it is escaped or spaced. */
 export function dnKey(dn: string): string {
-  return accountKey(dn).replace(/\s*(?<!\\)([=,+])\s*/g, '$1');
+  const parts = readDn(dn)?.map((part) =>
+    part.map(([type, value]) => `${type}=${accountKey(value)}`).sort(),
+  );
+  return JSON.stringify(parts ?? accountKey(dn));
 }

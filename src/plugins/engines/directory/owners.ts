@@ -24,7 +24,9 @@ const owners = new MountRecords<Owner & { readonly account: string }>(kinds.owne
 
 /** The record paths of an account's owner. Distinguished names are hashed, because they may be too long. */
 export function ownerPaths({ username, dn }: OwnedAccount): readonly (readonly string[])[] {
-  const dnHash = createHash('sha256').update(dnKey(dn)).digest('hex');
+  // Stored paths depend on this spelling, which keeps the directory's own escapes.
+  const spelled = accountKey(dn).replace(/\s*(?<!\\)([=,+])\s*/g, '$1');
+  const dnHash = createHash('sha256').update(spelled).digest('hex');
   return [['name', accountKey(username)], ...(dn === '' ? [] : [['dn', dnHash]])];
 }
 

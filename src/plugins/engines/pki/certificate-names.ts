@@ -1,5 +1,5 @@
 import {
-  commonNamesIn,
+  commonNameIn,
   extensionIds,
   readAltNames,
   readCertificate,
@@ -15,5 +15,5 @@ export function certificateNames(certificate: Uint8Array): readonly string[] {
     ips = [],
     uris = [],
   } = altNames === undefined ? {} : readAltNames(altNames.value);
-  return [...new Set([...commonNamesIn(subject), ...dns, ...emails, ...ips, ...uris])];
+  return [...new Set([commonNameIn(subject), ...dns, ...emails, ...ips, ...uris])].filter(Boolean);
 }

@@ -3,6 +3,7 @@ import {
   allowsKeyUsage,
   authorityIn,
   authorityKeyIdIn,
+  commonNameIn,
   type Extensions,
   extendedKeyUsages,
   extensionIds,
@@ -49,7 +50,8 @@ export function readCertificate(bytes: Uint8Array) {
   return {
     node,
     der,
-    commonName: texts(nameParts.commonName)[0] ?? '',
+    commonName: commonNameIn(subject),
+    commonNames: texts(nameParts.commonName),
     organizations: texts(nameParts.organization),
     units: texts(nameParts.ou),
     dnsNames: named(nameForms.dns).map((name) => name.toLowerCase()),

@@ -172,6 +172,7 @@ async function putAlias(c: WriteContext, input: AliasChange) {
       checkTexts(request.customMetadata?.entries) ?? before?.alias.customMetadata ?? {},
     createdAtMs: before?.alias.createdAtMs ?? nowMs,
     updatedAtMs: nowMs,
+    isExact: true,
   };
   if (before !== undefined) {
     dropAliasIndex(storage, namespace, before.alias);

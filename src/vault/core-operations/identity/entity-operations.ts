@@ -112,7 +112,10 @@ export function describeEntity({ storage, namespace }: ReadContext, record: Enti
   };
 }
 
-export function describeAlias({ mount, mergedFrom = [], ...alias }: AliasRecord, entityId: string) {
+export function describeAlias(
+  { mount, mergedFrom = [], isExact: _, ...alias }: AliasRecord,
+  entityId: string,
+) {
   return {
     ...alias,
     entityId,

@@ -52,6 +52,8 @@ export interface TokenGrant {
 export interface LoginAlias {
   /** The name, always in the same spelling, because two spellings would be two people. */
   readonly name: string;
+  /** The shortened name under which releases before 0.5.0 stored this person, and possibly others. */
+  readonly misreadAs?: string;
   /** Facts about the person that policies can use. */
   readonly metadata?: Readonly<Record<string, string>>;
 }

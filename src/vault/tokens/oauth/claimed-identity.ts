@@ -1,3 +1,4 @@
+import { idText } from '../../../lib/index.ts';
 import type { SignedClaims } from '../../contract/signed-token-verifier.ts';
 import { wrongCredentials } from '../../plugin/logins/wrong-credentials.ts';
 import { issuerKey, type OAuthProfile } from '../../records/oauth-profile.ts';
@@ -43,8 +44,7 @@ function nameAt(claims: SignedClaims, name: string): string | undefined {
   const direct = own(claims, name);
   const found =
     direct ?? name.split('.').reduce<unknown>((inside, step) => own(inside, step), claims);
-  if (typeof found !== 'string' && typeof found !== 'number') return undefined;
-  const text = String(found);
+  const text = idText(found) ?? '';
   return text === '' || text.length > NAME_CHARS_MAX ? undefined : text;
 }
 

@@ -81,6 +81,14 @@ describe('a certificate', () => {
     );
   });
 
+  it('is issued for the subject of a request, not for its container in Active Directory', async () => {
+    const csr = await openssl(
+      'req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out - -subj /DC=corp/CN=Computers/CN=b.example.com',
+    );
+    const signed = await pki.data('POST pki/sign/web', { csr });
+    expect(new X509Certificate(signed['certificate']).subject).toBe('CN=b.example.com');
+  });
+
   it('is issued for a request of an old device, which is signed with SHA-1 and has a name in Latin-1', async () => {
     const csr = await openssl(
       'req -new -sha1 -newkey rsa:2048 -nodes -keyout key -out - -config config',

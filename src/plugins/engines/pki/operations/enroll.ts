@@ -1,6 +1,7 @@
 import {
   certificateBag,
   certificatePem,
+  commonNameIn,
   readCertificate,
   readRequestPem,
 } from '../../../../formats/x509/index.ts';
@@ -67,7 +68,7 @@ export const enroll: Operation = defineOperation({
     kind: 'procedure',
     async handle(c, input) {
       const request = readRequestPem(input.csr);
-      const [commonName = ''] = request.subjectParts.commonName ?? [];
+      const commonName = commonNameIn(request.subject);
       const { dns, emails, ips, uris, others } = request.altNames;
       if (others.length > 0)
         throw refused('The request has a type of name that is not allowed for devices');

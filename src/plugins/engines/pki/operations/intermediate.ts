@@ -1,5 +1,6 @@
 import {
   authorityIn,
+  commonNameIn,
   extensionIds,
   extensions,
   listedConstraints,
@@ -195,7 +196,7 @@ export const signIntermediate: Operation = defineOperation({
       requireForm(requested);
       const request = readRequestPem(requested.csr);
       requireFitting({ keyType: 'any', keyBits: 0 }, request.key);
-      const commonName = requested.commonName || (request.subjectParts.commonName?.[0] ?? '');
+      const commonName = requested.commonName || commonNameIn(request.subject);
       const own = authorityNames({ ...requested, commonName });
       const names = requested.useCsrValues
         ? { subject: request.subject, altNames: request.altNames }

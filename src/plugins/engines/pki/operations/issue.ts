@@ -1,6 +1,7 @@
 import type { KeyPairType } from '../../../../formats/key-pairs/index.ts';
 import { newKeyPair, publicHalfOf } from '../../../../formats/key-pairs/index.ts';
 import {
+  commonNameIn,
   type ReadRequest,
   readCertificate,
   readRequestPem,
@@ -211,11 +212,11 @@ function namesRequested(request: LeafRequest): WantedNames {
 
 /** Takes the names from the signing request if the role says so, and all others from the request's fields. */
 function namesOf(
-  { subjectParts, altNames }: ReadRequest,
+  { subject, altNames }: ReadRequest,
   request: LeafRequest,
   rules: Role,
 ): WantedNames {
-  const own = rules.useCsrCommonName ? (subjectParts.commonName?.[0] ?? '') : '';
+  const own = rules.useCsrCommonName ? commonNameIn(subject) : '';
   const names = namesRequested({ ...request, commonName: own || request.commonName });
   return rules.useCsrSans ? { ...names, altNames } : names;
 }

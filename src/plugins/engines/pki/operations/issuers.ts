@@ -1,4 +1,4 @@
-import { certificatePem, commonNamesIn } from '../../../../formats/x509/index.ts';
+import { certificatePem, commonNameIn } from '../../../../formats/x509/index.ts';
 import {
   changedFields,
   changeOf,
@@ -75,7 +75,7 @@ export const listIssuers: Operation = defineOperation({
         if (issuer === undefined) return [];
         const { name: issuerName, keyId = '' } = issuer.record;
         const { serial, subject, notAfterMs: endsAtMs } = issuer.certificate;
-        const [commonName = ''] = commonNamesIn(subject);
+        const commonName = commonNameIn(subject);
         const own = { issuerName, isDefault: id === defaultId, keyId, commonName, endsAtMs };
         return [{ issuerId: id, serial: formatSerial(serial), ...own }];
       });

@@ -1,6 +1,6 @@
 import { newKeyPair, publicHalfOf, softwareKey } from '../../../../formats/key-pairs/index.ts';
 import {
-  commonNamesIn,
+  commonNameIn,
   distinguishedName,
   extensions,
   readCertificate,
@@ -81,7 +81,7 @@ export async function renewAuthority(c: Context, issuerId: string): Promise<Keys
     const found = requireSigning(at, issuerId, 'issuing-certificates');
     return { issuer: found, issuerExtensions: ofIssuer(at, found, publicKey) };
   });
-  const [title = ''] = commonNamesIn(issuer.certificate.subject);
+  const title = commonNameIn(issuer.certificate.subject);
   const notAfterMs = Math.min(nowMs + LIFE_MS, issuer.certificate.notAfterMs);
   const content = {
     serial: newSerial(new SystemRandom(), notAfterMs),
