@@ -1,3 +1,4 @@
+import type { Uuid } from '../../barrier/index.ts';
 import { fromHex } from '../../lib/index.ts';
 import { waitingItems } from '../records/deleted-item.ts';
 import type { NamespaceRecord, NamespaceRef } from '../records/namespace-record.ts';
@@ -21,6 +22,16 @@ export async function* namespacesWithin(
     const found = refOf(path, decodeRecord<NamespaceRecord>(value));
     if (found !== undefined) yield found;
   }
+}
+
+/** The ids of the namespaces that contain a namespace, the root first. */
+export function namespacesAbove(storage: StorageView, { path }: NamespaceRef): readonly Uuid[] {
+  const segments = namespaceSegments(path);
+  return segments.flatMap((_, depth) => {
+    if (depth === 0) return [ROOT_NAMESPACE];
+    const record = read(storage, segments.slice(0, depth));
+    return record === undefined ? [] : [fromHex(record.uuid)];
+  });
 }
 
 /** The deleted namespaces that may return into a namespace, and those inside them. Their paths may be those of others. */

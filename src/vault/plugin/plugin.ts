@@ -201,6 +201,11 @@ export interface Plugin {
   readonly keys?: DeclaredKeys;
   /** Says which of the engine's values still work. A leak is over when the leaked value isn't among them. */
   readonly inForce?: InForce;
+  /** Whether a mount has revoked one of these certificates (DER), so that no login accepts it. */
+  hasRevoked?(
+    at: { readonly storage: StorageView; readonly mount: MountRef },
+    certificates: readonly Uint8Array[],
+  ): Promise<boolean>;
   /** The engine's values that can be recognised when they leak. */
   readonly recognised?: Recognised;
   readonly restoredSecrets?: RestoredSecrets;

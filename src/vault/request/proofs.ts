@@ -7,7 +7,10 @@ import {
 } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
+import { mountsWithDeleted } from '../mounts/mount-at.ts';
+import { namespacesAbove } from '../namespaces/namespaces-within.ts';
 import type { MountView, ProofContext } from '../plugin/logins/proof.ts';
+import type { Plugin } from '../plugin/plugin.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { type NamespaceRef, tenantOf } from '../records/namespace-record.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
@@ -40,16 +43,19 @@ class Outdated extends Error {}
 /** Runs login checks that query other servers, limited in time and number. */
 export class Proofs {
   readonly #storage: StorageAccess;
+  readonly #engines: readonly Plugin[];
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #limit: SharedLimit;
 
   constructor(deps: {
     readonly storage: StorageAccess;
+    readonly engines: readonly Plugin[];
     readonly clock: Clock;
     readonly log: Logger;
   }) {
     this.#storage = deps.storage;
+    this.#engines = deps.engines;
     this.#clock = deps.clock;
     this.#log = deps.log;
     this.#limit = new SharedLimit(deps.clock, tooMany);
@@ -97,6 +103,7 @@ export class Proofs {
           nowMs,
           remoteAddress: request.remoteAddress,
           clientCertificates: request.clientCertificates ?? [],
+          isRevoked: (certificates) => this.#isRevoked(namespace, certificates, stop.signal),
           signal: stop.signal,
           log: this.#log,
         }),
@@ -111,6 +118,21 @@ export class Proofs {
       // Cancels requests that are still running.
       stop.abort();
     }
+  }
+
+  /** Other namespaces are not asked, so that no tenant can refuse or delay the logins of another. */
+  async #isRevoked(
+    namespace: NamespaceRef,
+    certificates: readonly Uint8Array[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    using storage = this.#storage.view({ tenant: tenantOf(namespace), signal });
+    for (const uuid of [namespace.uuid, ...namespacesAbove(storage, namespace)])
+      for await (const mount of mountsWithDeleted(storage, uuid)) {
+        const engine = this.#engines.find(({ type }) => type === mount.type);
+        if (await engine?.hasRevoked?.({ storage, mount }, certificates)) return true;
+      }
+    return false;
   }
 
   /**

@@ -8,6 +8,7 @@ import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { RecordsDeliveries } from '../plugin/hooks/outlet.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
+import type { Plugin } from '../plugin/plugin.ts';
 import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
 import type { AclSource } from '../policy-store/acl-source.ts';
 import type { DeletionKeeper } from '../records/deleted-item.ts';
@@ -22,6 +23,7 @@ import type { FreshnessRules } from './freshness-rules.ts';
 
 export interface RequestDeps extends RecordsDeliveries {
   readonly operations: ReadonlyMap<string, Operation>;
+  readonly engines: readonly Plugin[];
   readonly egress: EgressSource;
   readonly settings: readonly SettingKind[];
   readonly deletedItems: DeletionKeeper;

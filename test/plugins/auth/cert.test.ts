@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { cert } from '../../../src/plugins/auth/index.ts';
+import { pkiEngine } from '../../../src/plugins/engines/index.ts';
 import { certificateReader } from '../../../src/server/cluster/certificates/index.ts';
 import { warningOf } from '../../api/http/http-vault.ts';
 import { type CertificateOptions, type Issued, issue, revoke } from '../../harness/certificates.ts';
@@ -360,4 +361,64 @@ it('a token from an outage ends with a new revocation list, but not with another
     () => own.ask('POST auth/cert/crls/new', { crl }),
   );
   expect(life).toEqual([true, true, false]);
+});
+
+describe('a certificate of a PKI engine', () => {
+  let own: TlsVault;
+  const post = async (path: string, body: object = {}) =>
+    (await own.ask(`POST ${path}`, body)).json?.data;
+  const enter = (shown: Pick<Issued, 'certificate' | 'privateKey'>, namespace = '') =>
+    own.ask(`POST ${namespace}auth/cert/login`, {}, { token: '', shown });
+  /** Mounts a CA that the logins of a namespace trust, and returns a function that issues its certificates. */
+  const trust = async (mount: string, namespace = '') => {
+    await post(`sys/mounts/${mount}`, { type: 'pki' });
+    const { certificate } = await post(`${mount}/root/generate/internal`, {
+      common_name: mount,
+      key_type: 'ec',
+    });
+    await post(`${mount}/roles/any`, { allow_any_name: true, key_type: 'ec', ttl: '1h' });
+    await post(`${namespace}auth/cert/certs/${mount}`, { certificate });
+    return async () => {
+      const leaf = await post(`${mount}/issue/any`, { common_name: 'web' });
+      return { ...leaf, privateKey: leaf.private_key };
+    };
+  };
+  beforeAll(async () => {
+    own = await startTlsVault([cert(certificateReader), pkiEngine()]);
+    await post('sys/auth/cert', { type: 'cert' });
+    return () => own[Symbol.asyncDispose]();
+  });
+
+  it('neither logs in nor renews its token once it is revoked', async () => {
+    const next = await trust('pki');
+    const shown = await next();
+    const token = (await enter(shown)).json.auth.client_token;
+    const renew = async () =>
+      (await own.ask('POST auth/token/renew-self', {}, { token, shown })).status;
+    expect(await renew()).toBe(200);
+    await post('pki/revoke', { serial_number: shown.serial_number });
+    expect((await enter(shown)).status).toBe(400);
+    expect(await renew()).not.toBe(200);
+    expect((await enter(await next())).status).toBe(200);
+    await own.ask('DELETE pki/issuer/default');
+    expect((await enter(shown)).status).toBe(400);
+  });
+
+  it('is refused once its CA is revoked, also in a namespace below', async () => {
+    await post('sys/namespaces/team');
+    await post('team/sys/auth/cert', { type: 'cert' });
+    const shown = await (await trust('shared', 'team/'))();
+    expect((await enter(shown, 'team/')).status).toBe(200);
+    await post('shared/issuer/default/revoke');
+    expect((await enter(shown, 'team/')).status).toBe(400);
+  });
+
+  it("does not take another CA's certificate with its serial number along", async () => {
+    const { serial_number } = await (await trust('mine'))();
+    await post('mine/revoke', { serial_number });
+    await post('auth/cert/certs/company', { certificate: ca.certificate });
+    expect((await enter(await make({ serial: serial_number.replaceAll(':', '') }))).status).toBe(
+      200,
+    );
+  });
 });

@@ -113,7 +113,7 @@ class CertificateChecker {
 
   /** Why the role rejects a certificate; undefined if it accepts it. */
   async faultFor(
-    { storage, mount, nowMs }: ProofContext,
+    { storage, mount, nowMs, isRevoked }: ProofContext,
     role: CertRole,
     [client, ...others]: readonly [Certificate, ...Certificate[]],
     questions: OcspQueries,
@@ -133,6 +133,8 @@ class CertificateChecker {
     if (!matchesRole(role, client)) return 'The role does not allow the names in the certificate';
     if (!(await this.#revoked.allow(storage, mount, chain, nowMs)))
       return 'The certificate is on a revocation list, or such a list has expired';
+    if (await isRevoked(chain.map(({ der }) => der)))
+      return 'A PKI engine has revoked the certificate, or a CA of its chain';
     return (await questions.allow(role, client, chain[1]))
       ? undefined
       : 'The OCSP responder does not confirm the certificate';

@@ -1,12 +1,9 @@
 /** Decides which members of a group belong to its own namespace, and which to one above. */
-import type { Uuid } from '../../../barrier/index.ts';
-import { fromHex, type Steps } from '../../../lib/index.ts';
+import { type Steps } from '../../../lib/index.ts';
 import { readEntity } from '../../identity/entities.ts';
 import { readGroup } from '../../identity/groups.ts';
-import { read as readNamespace } from '../../namespaces/stored-namespaces.ts';
+import { namespacesAbove } from '../../namespaces/namespaces-within.ts';
 import type { ReadContext } from '../../plugin/operations/contexts.ts';
-import { ROOT_NAMESPACE } from '../../records/record-areas.ts';
-import { namespaceSegments } from '../../storage/paths.ts';
 
 type Scope = Pick<ReadContext, 'storage' | 'namespace'>;
 
@@ -22,7 +19,7 @@ export function* splitMembers(
   previous: readonly string[] = [],
 ): Steps<Readonly<Record<'own' | 'outer', readonly string[]>>> {
   const { storage, namespace } = scope;
-  const above = namespacesAbove(scope);
+  const above = namespacesAbove(storage, namespace);
   if (above.length === 0) return { own: ids, outer: [] };
   const read = kind === 'entity' ? readEntity : readGroup;
   const listed = new Set(previous);
@@ -35,13 +32,4 @@ export function* splitMembers(
     (isOuter ? outer : own).push(id);
   }
   return { own, outer };
-}
-
-function namespacesAbove({ storage, namespace }: Scope): readonly Uuid[] {
-  const segments = namespaceSegments(namespace.path);
-  return segments.flatMap((_, depth) => {
-    if (depth === 0) return [ROOT_NAMESPACE];
-    const record = readNamespace(storage, segments.slice(0, depth));
-    return record === undefined ? [] : [fromHex(record.uuid)];
-  });
 }

@@ -23,6 +23,8 @@ export interface ProofContext {
   readonly remoteAddress: string;
   /** The client's certificate chain as DER. TLS has only proven that the client has the key of the first. */
   readonly clientCertificates: readonly Uint8Array[];
+  /** Whether an engine of this namespace, or of one above, has revoked one of these certificates (DER). */
+  readonly isRevoked: (certificates: readonly Uint8Array[]) => Promise<boolean>;
   /** Fires when the client has disconnected, or the check takes too long. */
   readonly signal: AbortSignal;
   readonly log: Logger;

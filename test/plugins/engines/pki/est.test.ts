@@ -176,7 +176,7 @@ describe('a device', () => {
 
     const { json } = await vault.ask('POST pki/revoke-device', { name: 'three' });
     expect(json.data.serial_numbers).toHaveLength(2);
-    expect((await est('simplereenroll', ...shown, ...again)).status).toBe('400');
+    expect((await est('simplereenroll', ...shown, ...again)).status).toBe('401');
     const others = await enrolled('five');
     expect(
       (await est('simplereenroll', ...others, ...(await requestFor('five', 'new')))).status,

@@ -146,7 +146,7 @@ describe('a device', () => {
     );
     await expect(client.enroll(await newIdentity('five'), '', device)).rejects.toThrow(/own name/);
     expect(await serialsOf('four')).toHaveLength(2);
-    await expect(client.enroll(next, '', device)).rejects.toThrow(/revoked/);
+    await expect(client.enroll(next, '', device)).rejects.toThrow(/Cannot log in/);
     // It gets a new code when it is found again.
     vault.vault.clock.advance(1);
     expect((await client.enroll(next, await vault.codeFor('four'))).name).toBe('four');
