@@ -216,25 +216,6 @@ it('reports nothing for a healthy cluster', async () => {
 
 it.each<[string, Answers, string, RegExp]>([
   [
-    'a role for Azure that is bound only to names',
-    {
-      'namespace.listAuth': {
-        mounts: [
-          { type: 'azure', path: 'entra/' },
-          { type: 'aws', path: 'aws/' },
-        ],
-      },
-      'azure.listRoles': ({ after }) =>
-        after === '' ? { keys: ['bound'], more: true } : { keys: ['loose'] },
-      'azure.getRole': ({ name }) => ({
-        boundResourceGroups: ['shop'],
-        boundSubscriptionIds: [name === 'bound' ? 'sub-1' : '*'],
-      }),
-    },
-    'azure-roles',
-    /^auth\/entra\/role\/loose is bound only to names$/,
-  ],
-  [
     'public certificates whose renewal fails or is overdue',
     {
       'namespace.listMounts': { mounts: [{ type: 'acme', path: 'public/' }] },

@@ -69,6 +69,7 @@ export function thingsOf(owner: Owner, certificate: string): readonly Thing[] {
       {
         name,
         issuerId: `https://${text}`,
+        audiences: items(text),
         useJwks: false,
         publicKeys: [{ keyId: owner, pem: certificate }],
       },

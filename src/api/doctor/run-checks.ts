@@ -2,7 +2,6 @@ import { hasCode, StrongroomError } from '../../lib/index.ts';
 import { accessChecks } from './access-checks.ts';
 import { alertCheck } from './alert-check.ts';
 import { apiCertificateCheck } from './api-certificate-check.ts';
-import { azureRolesCheck } from './azure-roles-check.ts';
 import { backupSealCheck } from './backup-seal-check.ts';
 import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
@@ -38,7 +37,6 @@ export const checks: readonly Check[] = [
   protectionCheck,
   ...restoreChecks,
   alertCheck,
-  azureRolesCheck,
   renewalsCheck,
   compromiseCheck,
   kmipCheck,

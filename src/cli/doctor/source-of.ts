@@ -11,11 +11,9 @@ const TIMEOUT_MS = 10_000;
 const assumed = {
   members: [{}],
   mounts: [
-    { type: 'azure', path: '+' },
     { type: 'acme', path: '+' },
     { type: 'kmip', path: '+' },
   ],
-  keys: ['+'],
 };
 
 /** Lets the checks reach the cluster as a client. */

@@ -12,7 +12,7 @@ export interface OAuthProfile {
   readonly jwksUri: string;
   readonly jwksCaPem: string;
   readonly publicKeys: readonly { readonly keyId: string; readonly pem: string }[];
-  /** A token must name at least one of these audiences; if empty, any is accepted. */
+  /** A token must name at least one of these audiences (RFC 9068 4). */
   readonly audiences: readonly string[];
   readonly noDefaultPolicy: boolean;
   readonly optionalAuthorizationDetails: boolean;

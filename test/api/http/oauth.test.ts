@@ -1,5 +1,13 @@
 import { exportSPKI, generateKeyPair, SignJWT } from 'jose';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { profileArea } from '../../../src/vault/identity/oauth-profiles.ts';
+import type { OAuthProfile } from '../../../src/vault/records/oauth-profile.ts';
+import {
+  decodeRecord,
+  encodeRecord,
+  ROOT_NAMESPACE,
+} from '../../../src/vault/records/record-areas.ts';
+import { changeStored } from '../../harness/change-stored.ts';
 import { type HttpVault, startHttpVault, warningOf } from './http-vault.ts';
 
 /** Requests of Vault's clients and of Terraform's provider, and the values that they compare. */
@@ -65,6 +73,7 @@ describe('the profile of an OAuth issuer', () => {
 
   it.each([
     ['another issuer', { issuer_id: 'https://other.example' }],
+    ['no audiences', { audiences: [] }],
     ['no keys', { use_jwks: true }],
     ['both kinds of keys', { jwks_uri: 'https://127.0.0.1:1/keys' }],
     ['keys without TLS', { use_jwks: true, public_keys: [], jwks_uri: 'ftp://127.0.0.1:1/keys' }],
@@ -143,5 +152,19 @@ describe('a signed token over HTTP', () => {
     expect((await http.ask('PUT /v1/secret/data/a', body, headers)).status).toBe(200);
     expect((await http.ask('GET /v1/secret/data/a', undefined, headers)).status).toBe(200);
     expect((await http.ask('GET /v1/secret/data/b', undefined, headers)).status).toBe(403);
+  });
+
+  it('is refused by a profile that was stored without audiences, until it has some', async () => {
+    await changeStored(http.vault, (storage) => {
+      const area = profileArea(ROOT_NAMESPACE);
+      const stored = decodeRecord<OAuthProfile>(storage.get(area, ['idp']) ?? new Uint8Array());
+      const changes = stored.changes + 1;
+      storage.put(area, ['idp'], encodeRecord({ ...stored, audiences: [], changes }));
+    });
+    const write = async () =>
+      (await http.ask('PUT /v1/secret/data/a', { data: {} }, { 'x-vault-token': token })).status;
+    expect(await write()).toBe(403);
+    await put({ audiences: ['vault'] });
+    expect(await write()).toBe(200);
   });
 });

@@ -2,7 +2,14 @@ import { globSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { UNUSED_SETTINGS } from '../../../src/api/http/fields/unused-settings.ts';
 import { onlyWarnings } from '../../../src/api/http/fields/warnings.ts';
+import {
+  connections,
+  requireConnection,
+} from '../../../src/plugins/engines/database/connections.ts';
 import { allOperations, plugins } from '../../../src/server/plugins.ts';
+import { mountsOf } from '../../../src/vault/index.ts';
+import { ROOT_NAMESPACE } from '../../../src/vault/records/record-areas.ts';
+import { changeStored } from '../../harness/change-stored.ts';
 import { startHttpVault, warningOf } from './http-vault.ts';
 
 const EXEMPT = [
@@ -59,10 +66,10 @@ it.each([
 );
 
 it.each([
-  ['postgresql', 'postgresql://127.0.0.1/app?gssencmode=require'],
-  ['mysql', 'tcp(127.0.0.1)/app?serverPubKey=pinned'],
+  ['postgresql', 'postgresql://127.0.0.1:1/app?gssencmode=require'],
+  ['mysql', 'tcp(127.0.0.1:1)/app?serverPubKey=pinned'],
 ])(
-  'a restriction in an address of %s is refused if it cannot be obeyed',
+  'a restriction in an address of %s is refused if it cannot be obeyed, also if it was stored before',
   async (kind, connection_url) => {
     await using http = await startHttpVault(plugins().filter(({ type }) => type === 'database'));
     await http.ask('POST /v1/sys/mounts/db', { type: 'database' });
@@ -72,6 +79,22 @@ it.each([
       verify_connection: false,
     };
     expect((await http.ask('POST /v1/db/config/app', config)).text).toContain('not supported');
+
+    const unrestricted = {
+      ...config,
+      connection_url: connection_url.split('?')[0],
+      allowed_roles: '*',
+    };
+    await http.ask('POST /v1/db/config/app', unrestricted);
+    await http.ask('POST /v1/db/roles/app', { db_name: 'app', creation_statements: 'SELECT 1' });
+    await changeStored(http.vault, async (storage) => {
+      for await (const mount of mountsOf(storage, ROOT_NAMESPACE, 'database')) {
+        const stored = requireConnection({ storage, mount }, 'app');
+        const details = { ...stored.details, connectionUrl: connection_url };
+        connections.write({ storage, mount }, 'app', { ...stored, details });
+      }
+    });
+    expect((await http.ask('GET /v1/db/creds/app')).text).toContain('not supported');
   },
 );
 

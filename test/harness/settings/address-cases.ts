@@ -275,7 +275,7 @@ export const addressCases: readonly AddressCase[] = [
     'oauth.putProfile',
     'jwksUri',
     (c) => c.call('token.lookupSelf', {}, { token: signed(ISSUER) }),
-    () => ({ issuerId: ISSUER, useJwks: true, publicKeys: [] }),
+    () => ({ issuerId: ISSUER, useJwks: true, publicKeys: [], audiences: { items: ['vault'] } }),
   ),
   url('cert.putCrl', 'url', undefined, () => ({ crl: '' })),
   {

@@ -140,6 +140,7 @@ function identitySamples(name: SampleName, servers: SampleServers): Samples {
     }),
     'oauth.putProfile': {
       issuerId: `https://${unusedHost(servers)}/${name}`,
+      audiences: { items: [name] },
       useJwks: false,
       publicKeys: [{ keyId: name, pem: servers.certificate }],
     },

@@ -418,7 +418,7 @@ describe('the bounds of a role', () => {
     expect((await role('wide', { bound_group_ids: '*' })).text).toContain('every caller');
   });
 
-  it('cannot lose their last id, but a role that was stored with names alone still works', async () => {
+  it('cannot lose their last id, and a role that was stored with names alone admits nobody until it has one', async () => {
     await role('named', { ...OWN, bound_resource_groups: 'shop' });
     expect((await role('named', { bound_subscription_ids: [] })).text).toContain(
       'also set bound_subscription_ids',
@@ -432,8 +432,10 @@ describe('the bounds of a role', () => {
       [],
     );
     expect([(await role('named', { token_ttl: 60 })).status, await statusOf('named')]).toEqual([
-      204, 200,
+      400, 400,
     ]);
+    await role('named', OWN);
+    expect(await statusOf('named')).toBe(200);
   });
 });
 

@@ -208,7 +208,7 @@ it('an administrator of a namespace can name only the servers of the cloud itsel
 it('an issuer of signed tokens needs TLS, a known algorithm and public keys', async () => {
   const put = async (body: object) => {
     const path = 'POST /v1/sys/config/oauth-resource-server/idp';
-    return (await http.ask(path, { issuer_id: ADDRESS, ...body })).text;
+    return (await http.ask(path, { issuer_id: ADDRESS, audiences: 'vault', ...body })).text;
   };
   const keys = (pem: string) => ({ use_jwks: false, public_keys: [{ key_id: 'a', pem }] });
   expect(await put({ use_jwks: true, jwks_uri: NOT_TLS })).toContain('must start with https://');

@@ -88,7 +88,12 @@ const uses: Readonly<Record<string, (ask: Ask, address: string) => Promise<unkno
   ),
   'the test of JWT logins': (ask, address) => ask('jwt.test', { jwksUrl: address }),
   'an OAuth issuer': async (ask, address) => {
-    await ask('oauth.putProfile', { name: 'idp', issuerId: ISSUER, jwksUri: address });
+    await ask('oauth.putProfile', {
+      name: 'idp',
+      issuerId: ISSUER,
+      jwksUri: address,
+      audiences: items('vault'),
+    });
     await ask('token.lookupSelf', {}, { token: signed });
   },
   'Kubernetes logins': async (ask, address) => {

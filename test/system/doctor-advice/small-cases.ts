@@ -251,7 +251,7 @@ export const smallCases: readonly Case<SmallCluster>[] = [
   {
     // This release cannot store these roles and policies, and a new cluster has no upgrade to finish.
     name: 'an upgraded cluster has roles and policies of an earlier release',
-    checks: ['azure-roles', 'earlier-meanings', 'upgrade', 'deletions-wait'],
+    checks: ['earlier-meanings', 'upgrade', 'deletions-wait'],
     async play(c, mend) {
       await c.start({ program: programIn(await buildRelease(RELEASE_BEFORE_020)) });
       const rule = { capabilities: ['create', 'update'], required_parameters: ['data'] };
@@ -260,14 +260,9 @@ export const smallCases: readonly Case<SmallCluster>[] = [
         'path "cubbyhole/*" { capabilities = ["create", "update"], required_parameters = ["data"] }';
       await c.type(`echo '${hcl}' | strongroom policy write notes -
         echo '${json}' | strongroom policy write generated -
-        strongroom auth enable azure
-        strongroom write auth/azure/role/shop bound_resource_groups=shop
         strongroom auth enable approle
         strongroom write auth/approle/role/far token_bound_cidrs=10.0.0.0/8`);
       await c.upgrade();
-      await mend('azure-roles', /role\/shop is bound only/, (advice) =>
-        advice.run({ ID: '00000000-0000-0000-0000-000000000001' }),
-      );
       await mend('earlier-meanings', /^Policy notes/, (advice) => advice.run());
       await mend('earlier-meanings', /role\/far refuses logins/, (advice) => advice.run());
       await mend('earlier-meanings', /^Policy generated/, async (advice) => {

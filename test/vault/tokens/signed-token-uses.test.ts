@@ -116,7 +116,7 @@ describe('the keys of an issuer', () => {
     });
     const { issuer, jwksUrl, ca } = provider;
     const profile = { name: 'fetched', issuerId: issuer, jwksUri: jwksUrl, jwksCaPem: ca };
-    await v.call('oauth.putProfile', profile);
+    await v.call('oauth.putProfile', { ...profile, audiences: { items: ['vault'] } });
     const alias = { issuer, externalId: 'robot', canonicalId: agents.ids['robot'] };
     await v.call('identity.putEntityAlias', alias);
     token = await provider.sign(claims);

@@ -1,7 +1,7 @@
 import { wrongCredentials } from '../../../vault/index.ts';
 import type { AzureClient } from './azure-client.ts';
 import type { Caller, Resource } from './caller.ts';
-import { type AzureRole, isForAll } from './roles.ts';
+import { type AzureRole, hasUniqueBound, isForAll } from './roles.ts';
 
 const MACHINE = 'microsoft.compute/virtualmachines';
 const SCALE_SET = 'microsoft.compute/virtualmachinescalesets';
@@ -19,6 +19,10 @@ export async function admit(
   { objectId, groups, resource }: Caller,
   azure: AzureClient | undefined,
 ): Promise<{ readonly scaleSet: string | undefined }> {
+  if (!hasUniqueBound(role))
+    throw wrongCredentials(
+      'The role is bound only to names, which any subscription can have: set bound_subscription_ids',
+    );
   if (!isIn(role.boundServicePrincipalIds, objectId))
     throw wrongCredentials('The caller is not in bound_service_principal_ids');
   if (!isForAll(role.boundGroupIds) && !groups?.some((group) => isIn(role.boundGroupIds, group)))

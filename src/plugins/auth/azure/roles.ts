@@ -46,8 +46,7 @@ export function roleOperations(): readonly Operation[] {
         throw invalidRequest(
           '"*" alone would allow every caller: set another bound, or list the service principals',
         );
-      // Roles that were stored like this can still be changed. `strongroom doctor` reports them.
-      if (!hasUniqueBound(own) && (before === undefined || hasUniqueBound(before)))
+      if (!hasUniqueBound(own))
         throw invalidRequest(
           'Any subscription of the tenant can have a resource group, scale set or location of these names: also set bound_subscription_ids, bound_service_principal_ids or bound_group_ids',
         );
@@ -58,7 +57,7 @@ export function roleOperations(): readonly Operation[] {
 }
 
 /** Whether a role is bound to ids. Names are not enough, because the owner of any subscription can choose them. */
-function hasUniqueBound(role: MessageOf<typeof fields>): boolean {
+export function hasUniqueBound(role: MessageOf<typeof fields>): boolean {
   return ![role.boundSubscriptionIds, role.boundServicePrincipalIds, role.boundGroupIds].every(
     isForAll,
   );

@@ -4,6 +4,7 @@ import {
   hex,
   invalidRequest,
   type Reach,
+  StrongroomError,
   systemClock,
 } from '../../../lib/index.ts';
 import { type Egress, type MountRef, type StorageView } from '../../../vault/index.ts';
@@ -84,6 +85,12 @@ export class Databases {
     const reach = this.#reachOf(at.mount.egress, connection);
     const version = `${connection.version} ${loginVersion(root)} ${reach.id}`;
     const open = async () => {
+      const { unsupported } = kind.read(connection.details);
+      if (unsupported !== undefined)
+        throw new StrongroomError(
+          'account.server-unreachable',
+          `Cannot connect to the database: ${unsupported}`,
+        );
       const settings = { name, details: connection.details, reach };
       return await kind.open({
         ...settings,

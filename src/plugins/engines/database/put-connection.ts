@@ -133,7 +133,7 @@ async function put(
   if (wanted.pluginName === '') throw invalidRequest('empty plugin name');
   const kind = databases.kindOf(wanted.pluginName);
   const external = await externalDetails(databases, c, wanted, request, before);
-  const read = readDetails(kind, before, {
+  const read = readDetails(kind, {
     ...changedDetails(kind, wanted.pluginName, request, before),
     ...external,
   });
@@ -198,17 +198,11 @@ async function put(
   return [...read.warnings, ...warnings, ...policyWarnings, ...unfilled];
 }
 
-/**
- * Rejects a new address that requests an unsupported protection. A stored one only gets a warning, because it is in use
- * anyway, and its password and roles must remain changeable.
- * @throws StrongroomError `request.invalid`
- */
-function readDetails(kind: DatabaseKind, before: Connection | undefined, wanted: Details) {
+/** @throws StrongroomError `request.invalid` if the address requests an unsupported protection. */
+function readDetails(kind: DatabaseKind, wanted: Details) {
   const { unsupported, ...read } = kind.read(wanted);
-  if (unsupported === undefined) return read;
-  if (read.details.connectionUrl !== before?.details.connectionUrl)
-    throw invalidRequest(unsupported);
-  return { ...read, warnings: [unsupported, ...read.warnings] };
+  if (unsupported !== undefined) throw invalidRequest(unsupported);
+  return read;
 }
 
 /**

@@ -124,13 +124,12 @@ export function destinationAt(
   destinationId: string,
 ): Destination | undefined {
   const stored = destinationRecords.read(storage, namespace, destinationId.split('/'));
-  return stored && completed(destinationId, stored);
+  return stored && completed(stored);
 }
 
-/** Adds the settings that earlier releases didn't store. Those left replaced versions readable, and programs may rely on it. */
-function completed(destinationId: string, stored: Destination): Destination {
-  const keepsVersions = /^(?:gcp-sm|azure-kv)\//.test(destinationId);
-  return { ...stored, ...changedFields(connectionFields, {}, stored, { keepsVersions }) };
+/** Adds the settings that earlier releases didn't store. */
+function completed(stored: Destination): Destination {
+  return { ...stored, ...changedFields(connectionFields, {}, stored) };
 }
 
 /** All destinations of a namespace, each with its type and name: "gh/shop". */
@@ -139,7 +138,7 @@ export async function* destinationsIn(
   namespace: Uuid,
 ): AsyncIterable<readonly [id: string, destination: Destination]> {
   for await (const [stored, path] of destinationRecords.walk(storage, namespace))
-    yield [path.join('/'), completed(path.join('/'), stored)];
+    yield [path.join('/'), completed(stored)];
 }
 
 export function putDestination(

@@ -11,6 +11,8 @@ export function checkProfile(profile: OAuthProfile, before: OAuthProfile | undef
     throw invalidRequest("'unique_id_claim' cannot be changed");
   if (jwtType !== 'access_token') throw invalidRequest("'jwt_type' can only be 'access_token'");
   checkKeySource(profile);
+  if (profile.enabled && profile.audiences.length === 0)
+    throw invalidRequest("'audiences' must be set: tokens for other services would be accepted");
 }
 
 function checkKeySource({ useJwks, jwksUri, publicKeys }: OAuthProfile): void {
@@ -25,11 +27,4 @@ function checkKeySource({ useJwks, jwksUri, publicKeys }: OAuthProfile): void {
     throw invalidRequest("two public keys have the same 'key_id'");
   if (publicKeys.some(({ keyId }) => keyId === ''))
     throw invalidRequest("a public key has no 'key_id'");
-}
-
-/** Settings that are accepted, but leave callers less safe than they could be. */
-export function warningsOfProfile({ audiences }: OAuthProfile): readonly string[] {
-  return audiences.length > 0
-    ? []
-    : ['Without audiences, any server that receives a token from this issuer can also use it here'];
 }

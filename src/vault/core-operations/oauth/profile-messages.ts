@@ -19,7 +19,7 @@ export const settings = {
   },
   jwksUri: { ...text("Address of the issuer's keys (RFC 7517)", 4096), address: 'url' },
   jwksCaPem: text('CA certificate for that address, in PEM', PEM_MAX),
-  audiences: texts('Accepted audiences; none: any'),
+  audiences: texts('Accepted audiences; at least one is required'),
   noDefaultPolicy: { type: 'bool', about: 'Whether callers lack the policy "default"' },
   optionalAuthorizationDetails: {
     type: 'bool',

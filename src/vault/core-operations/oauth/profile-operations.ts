@@ -7,7 +7,7 @@ import { changedFields, changeOf } from '../../plugin/settings/changed-fields.ts
 import { NamedRecords } from '../../plugin/settings/named-records.ts';
 import { isOutsideOnlyAfter } from '../../plugin/settings/tenant-guards.ts';
 import { type OAuthProfile, trustedIssuer } from '../../records/oauth-profile.ts';
-import { checkProfile, warningsOfProfile } from './check-profile.ts';
+import { checkProfile } from './check-profile.ts';
 import { dropIssuer, putIssuer } from './issuer-index.ts';
 import * as messages from './profile-messages.ts';
 
@@ -67,7 +67,6 @@ export function profileOperations(
         putIssuer(c, profile);
         return profile;
       },
-      warnings: (_, profile) => warningsOfProfile(profile),
     }),
     ...profiles.others({
       get: 'Shows the profile of a trusted OAuth issuer',

@@ -16,7 +16,7 @@ export interface ClaimedIdentity {
 export function claimedIdentity(profile: OAuthProfile, claims: SignedClaims): ClaimedIdentity {
   const { audiences, userClaim } = profile;
   const input = [claims['aud']].flat();
-  if (audiences.length > 0 && !input.some((item) => audiences.includes(String(item))))
+  if (!input.some((item) => audiences.includes(String(item))))
     throw wrongCredentials('The audience of the signed token is not one that the profile accepts');
   const subject = nameAt(claims, userClaim);
   if (subject === undefined)

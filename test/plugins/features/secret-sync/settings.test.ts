@@ -306,12 +306,11 @@ it.each([
   expect((await v.ask(`POST ${AT}/${type}/node`, settings, operator)).status).toBe(200);
 });
 
-it('a destination of an earlier release has no new limits, and keeps its versions', () => {
+it('a destination of an earlier release has no new limits, and disables replaced versions', () => {
   const storage = { get: () => encodeRecord({ projectId: 'shop' }) };
   expect(destinationAt(storage, rootNamespace.uuid, 'gcp-sm/old')).toMatchObject({
     projectId: 'shop',
     allowedPorts: [],
-    keepsVersions: true,
+    keepsVersions: false,
   });
-  expect(destinationAt(storage, rootNamespace.uuid, 'gh/old')?.keepsVersions).toBe(false);
 });
