@@ -50,7 +50,7 @@ export async function forgetExactAliases(
   await changeStored(vault, (storage) => {
     const entity = readEntity(storage, ROOT_NAMESPACE, entityId);
     if (entity === undefined) throw new Error('There is no such entity');
-    const aliases = entity.aliases.map(({ isExact: _, ...alias }) => alias);
+    const aliases = entity.aliases.map(({ isExact: _isExact, ...alias }) => alias);
     putEntity(storage, ROOT_NAMESPACE, { ...entity, aliases }, entity);
   });
 }

@@ -113,7 +113,7 @@ export function describeEntity({ storage, namespace }: ReadContext, record: Enti
 }
 
 export function describeAlias(
-  { mount, mergedFrom = [], isExact: _, ...alias }: AliasRecord,
+  { mount, mergedFrom = [], isExact: _isExact, ...alias }: AliasRecord,
   entityId: string,
 ) {
   return {

@@ -1,4 +1,5 @@
 /** Decides which members of a group belong to its own namespace, and which to one above. */
+import type { Uuid } from '../../../barrier/index.ts';
 import { type Steps } from '../../../lib/index.ts';
 import { readEntity } from '../../identity/entities.ts';
 import { readGroup } from '../../identity/groups.ts';
