@@ -88,6 +88,22 @@ tests:
               summary: Expired leases are not revoked, and their credentials still work
               description: A database or another server is unreachable, or refuses. strongroom lease list --stuck says which, and why.
               runbook: /user/docs/guides/access/tokens.md#when-the-other-system-is-down
+  - name: a restored cluster that stays on hold warns
+    interval: 1m
+    input_series:
+      - series: strongroom_restore_on_hold{cluster="east",instance="a"}
+        values: 1x20
+      - series: strongroom_restore_on_hold{cluster="west",instance="b"}
+        values: 1x10 0x10
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: StrongroomOnHold
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: east }
+            exp_annotations:
+              summary: A restored cluster rotates no password and revokes no restored lease
+              description: If the cluster that took the snapshot is gone, run strongroom restore release-cluster.
+              runbook: /user/docs/guides/problems/gone-or-wrong.md#restore-into-a-new-cluster
   - name: a tenant that stays near a limit warns, and a short peak does not
     interval: 1m
     input_series:

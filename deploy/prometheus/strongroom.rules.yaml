@@ -267,6 +267,14 @@ groups:
           summary: Expired leases are not revoked, and their credentials still work
           description: A database or another server is unreachable, or refuses. strongroom lease list --stuck says which, and why.
           runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/access/tokens.md#when-the-other-system-is-down'
+      - alert: StrongroomOnHold
+        expr: max by (cluster) (strongroom_restore_on_hold) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A restored cluster rotates no password and revokes no restored lease
+          description: If the cluster that took the snapshot is gone, run strongroom restore release-cluster.
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/problems/gone-or-wrong.md#restore-into-a-new-cluster'
       - alert: StrongroomTenantNearLimit
         expr: max by (cluster, tenant, limit) (strongroom_tenant_usage_ratio) > 0.9
         for: 15m

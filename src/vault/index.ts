@@ -326,8 +326,12 @@ export {
 export type { Egress, OutsideOnly } from './records/egress.ts';
 export {
   areLoginsClosed,
+  clusterHold,
+  isClusterHeld,
   isRestoredCopy,
+  RELEASE_CLUSTER,
   requireNotHeld,
+  setClusterHold,
   setLoginsClosed,
 } from './records/hold.ts';
 export { mountedKind } from './records/lease-record.ts';

@@ -13,6 +13,7 @@ import type { RestoreReport, Sight } from './going-back/restore-report.ts';
 import { stateMounts } from './going-back/state-mounts.ts';
 import { retainDeletedItems } from './going-back/waiting-time.ts';
 import { addDeletedItem, type DeletionKeeper, itemArea } from './records/deleted-item.ts';
+import { clusterHold } from './records/hold.ts';
 import { ROOT_NAMESPACE } from './records/record-areas.ts';
 import type { StorageTransaction, StorageView } from './storage/storage.ts';
 import type { VaultCore } from './vault-features.ts';
@@ -72,6 +73,11 @@ export class Restores {
     const caller = authenticator.find(token ?? '', clock.wallMs());
     if (caller?.record.usesLeft !== 0 || caller.record.type === 'batch') return undefined;
     return mayTakeBack(caller.acl) ? caller.hash : undefined;
+  }
+
+  isOnHold(): boolean {
+    using view = this.#deps.storage.view();
+    return clusterHold(view) !== undefined;
   }
 
   /** How long a replaced state is kept. */

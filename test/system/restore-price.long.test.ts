@@ -123,7 +123,8 @@ test.runIf(hasPostgres)(
 
     const output = await ok(restore);
     expect(output.match(/password no longer works.*/g)).toEqual([expect.stringContaining('shop')]);
-    await ok(advised(output, ''));
+    await ok('restore release-cluster');
+    await ok(advised(output.slice(output.indexOf('password no longer works')), ''));
     expect(await ok('operator snapshot check-passwords')).toBe('Stored passwords that work: 2\n');
     await server.kill();
     const unreachable = await ok('operator snapshot check-passwords');

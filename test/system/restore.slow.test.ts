@@ -6,7 +6,8 @@ import { hasCode } from '../../src/lib/index.ts';
 import { readControlKey } from '../../src/server/cluster/lost-majority/control-key.ts';
 import { insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
-import { restoringOperator } from '../harness/restoring-operator.ts';
+import { restoringOperator, succeeds } from '../harness/restoring-operator.ts';
+import { hasPostgres, startPostgres } from '../harness/servers/postgres.ts';
 
 const HOUR_MS = 3_600_000;
 let cluster: TestCluster;
@@ -134,6 +135,51 @@ test("our command and Vault's keep newer keys and deleted users, unless the oper
   await ok(`${restore} --no-carry-forward --yes`);
   expect([await decrypts(), await hasUser()]).toEqual([false, true]);
 });
+
+test.runIf(hasPostgres)(
+  "another cluster's snapshot serves at once, but rotates and revokes only after the release",
+  async () => {
+    await using db = await startPostgres();
+    await db.query('CREATE ROLE shop LOGIN');
+    await using original = await TestCluster.start({ voters: 1 });
+    const before = await restoringOperator(original);
+    await before.ok('secrets enable database');
+    await before.ok(
+      `write database/config/main plugin_name=postgresql-database-plugin allowed_roles=* username=${db.username} password=${db.password} connection_url=postgresql://{{username}}:{{password}}@127.0.0.1:${db.port}/postgres`,
+    );
+    await before.ok(
+      'write database/static-roles/shop db_name=main username=shop rotation_period=5s',
+    );
+    const app = { mount: 'database', name: 'app' };
+    const creationStatements = { items: [`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`] };
+    await before.client.call('database.putRole', { ...app, dbName: 'main', creationStatements });
+    const { token } = await before.client.call('token.create', {});
+    const restored = await before.client.call('database.login', app, { token });
+    const restore = await before.save();
+    await original.node(1).stop('SIGKILL');
+
+    await using copy = await TestCluster.start({ voters: 1, slots: original.slots });
+    const { run, ok } = await restoringOperator(copy);
+    expect(await ok(`${restore} --foreign --yes`)).toContain('on hold');
+    copy.rootToken = original.rootToken;
+    const root = await copy.client();
+    const works = (login: typeof restored) => succeeds(db.queryAs(login, 'SELECT 1'));
+    const shop = () => root.call('database.staticLogin', { mount: 'database', name: 'shop' });
+    const { password } = await shop();
+    const own = await root.call('database.login', app, { token });
+    await expect.poll(async () => (await shop()).ttlMs).toBe(0);
+    await root.call('token.revoke', { token });
+    await expect.poll(() => works(own)).toBe(false);
+    expect([await works(restored), (await shop()).password]).toEqual([true, password]);
+    expect((await run('write -f database/rotate-root/main')).err).toContain('release-cluster');
+    expect((await run('doctor')).out).toContain('It is on hold');
+
+    await ok('restore release-cluster');
+    await expect.poll(() => works(restored)).toBe(false);
+    await expect.poll(async () => (await shop()).password).not.toBe(password);
+    expect((await root.call('cluster.replacedStates', {})).isOnHold).toBe(false);
+  },
+);
 
 test('the control key finishes a restore whose node was killed, and is no token otherwise', async () => {
   await using own = await TestCluster.start({ voters: 1 });

@@ -268,7 +268,10 @@ describe('strongroom up', () => {
       token: readFileSync(rootTokenFile, 'utf8').trim(),
     });
     expect((await there.kv.get('kept')).data).toEqual({ a: 1 });
-    expect(await there.call('cluster.replacedStates', {})).toMatchObject({ isRehearsal: false });
+    expect(await there.call('cluster.replacedStates', {})).toMatchObject({
+      isRehearsal: false,
+      isOnHold: true,
+    });
     await there.close();
     expect(await ended(run([...args, ...place, ...restore]))).toMatchObject({ status: 1 });
     // With too few shares, nothing can be unsealed, and the next attempt finds the folder unchanged.

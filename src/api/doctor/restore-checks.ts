@@ -32,16 +32,20 @@ export const restoreChecks: readonly Check[] = [
     isAdvice: true,
     subject: 'background jobs',
     about: 'Background jobs run',
-    problem: 'This cluster is a copy for a rehearsal or rescue',
-    why: 'It revokes no lease, rotates nothing and syncs no secret',
-    applies: async (facts) => (await replacedStates(facts)).isRehearsal,
-    look: () =>
-      Promise.resolve([
-        {
-          found: 'Its background jobs rest',
-          mend: 'to serve from it, restore again without --rehearsal: strongroom operator snapshot restore FILE --foreign --yes',
-        },
-      ]),
+    problem: 'This cluster is a copy of another one',
+    why: 'It revokes no restored lease, rotates nothing and syncs no secret',
+    applies: (facts) => replacedStates(facts).then((found) => found.isRehearsal || found.isOnHold),
+    look: async (facts) => [
+      (await replacedStates(facts)).isRehearsal
+        ? {
+            found: 'Its background jobs rest',
+            mend: 'to serve from it, restore again without --rehearsal: strongroom operator snapshot restore FILE --foreign --yes',
+          }
+        : {
+            found: 'It is on hold',
+            mend: 'if the other cluster is gone, take over: strongroom restore release-cluster',
+          },
+    ],
   },
 ];
 

@@ -61,6 +61,12 @@ export const restoreCommands: CommandTable = {
       );
     },
   },
+  'restore release-cluster': {
+    about: 'take over rotations, revocations and syncs from a restored cluster that is gone',
+    async run(cli: Cli) {
+      cli.printDone('Released the cluster', await cli.makeKeys('restore.releaseCluster', {}));
+    },
+  },
 };
 
 /** The name of one of the cluster's own sources, or else the content of a file. */

@@ -76,7 +76,7 @@ export async function runDuty(
       stored(storage, area, path);
       return 'done';
     }
-    const changesOutside = kind.changesOutside?.(value) === true;
+    const changesOutside = isChangeOutside(storage, kind, value);
     if (changesOutside || isOfDeletedMount(storage, area)) {
       const isOver = await settle((tx) => {
         const waits = (changesOutside && isHeld(tx, mount)) || rests(tx, plugins, area);
@@ -110,6 +110,16 @@ export function isPaused(namespaces: DutyDeps['namespaces'], key: Uint8Array): b
   if (uuid === undefined) return false;
   const namespace = namespaces.byUuid(uuid);
   return namespace === undefined || namespace.isLeaving === true;
+}
+
+function isChangeOutside(
+  storage: StorageAccess,
+  kind: FoundKind['kind'],
+  value: Uint8Array,
+): boolean {
+  if (kind.changesOutside === undefined) return false;
+  using view = storage.view();
+  return kind.changesOutside(value, view);
 }
 
 /** Whether these are a plug-in's own records in a deleted mount. */

@@ -3,7 +3,7 @@ import type { LeaseDeferral } from '../../replication/regions/index.ts';
 import type { LeaseContext, LeaseKind } from '../plugin/hooks/lease-kind.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import type { EgressSource } from '../records/egress.ts';
-import { isHeld, requireNotHeld } from '../records/hold.ts';
+import { isForeignLease, isHeld, requireNotHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { encodeRecord } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
@@ -116,7 +116,7 @@ export class LeaseEnder {
   #inspect(storage: StorageTransaction, c: LeaseContext, at: LeaseLocation, how: How): Inspection {
     const record = readSoundLease(storage, at);
     if (record === undefined) return { outcome: 'ended' };
-    if (record !== DAMAGED && record.isImported === true && isHeld(storage, at.mount)) {
+    if (record !== DAMAGED && isForeignLease(storage, record) && isHeld(storage, at.mount)) {
       // The old vault still has the lease, so it can be dropped here, but not revoked.
       if (how === 'by-force' || how === 'with-engine') return { record, isOfOldVault: true };
       requireNotHeld(storage, at.mount);

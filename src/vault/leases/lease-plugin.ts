@@ -3,6 +3,7 @@ import type { LeftTokens } from '../mounts/unmount.ts';
 import type { DutyContext, EndedContext } from '../plugin/hooks/duty-context.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { Duty, Plugin } from '../plugin/plugin.ts';
+import { isForeignLease } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { issuerId } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
@@ -42,7 +43,8 @@ export function leasePlugin(deps: LeaseDeps): Plugin {
       lease: {
         number: mountedKind.lease,
         inRestore: { mirror: leaseRule },
-        changesOutside: (value) => decodeRecord<LeaseRecord>(value).isImported === true,
+        changesOutside: (value, storage) =>
+          isForeignLease(storage, decodeRecord<LeaseRecord>(value)),
         ended: async (c, path) => void (await deps.ender.end(c, path)),
         endedDamaged: async (c, path) => void (await deps.ender.end(c, path)),
       },

@@ -100,8 +100,8 @@ export interface RecordKind {
    * gone or has a new deadline. To be called again later, it can throw.
    */
   ended?(c: EndedContext, path: readonly string[], value: Uint8Array): Promise<void>;
-  /** Whether `ended` changes or revokes credentials at another server. In an imported mount, it waits for the cut-over. */
-  changesOutside?(value: Uint8Array): boolean;
+  /** Whether `ended` changes or revokes credentials at another server. It waits while the mount is on hold. */
+  changesOutside?(value: Uint8Array, storage: StorageView): boolean;
   /**
    * If `ended` waits for other servers: how many records are handled at once, in total and in one folder, so that a
    * folder with many records doesn't delay the others.

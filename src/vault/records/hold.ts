@@ -2,31 +2,66 @@
  * A mount that came from another vault's snapshot is on hold until the cut-over. That vault still rotates and revokes
  * the same accounts, so this one must not. The hold is a replicated record that is read in the transaction before each
  * such step, so it holds after a failover, and doesn't depend on a clock.
+ *
+ * A cluster that has restored another cluster's snapshot is on hold as a whole, for the same reason. That is one record,
+ * so it also covers the mounts that the restore could not write to, such as seal-wrapped ones without their HSM.
  */
 import { hex, StrongroomError, sha256 } from '../../lib/index.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
-import { mountedKind } from './lease-record.ts';
+import { SYSTEM_MOUNT } from '../storage/system-record.ts';
+import { type LeaseRecord, mountedKind } from './lease-record.ts';
 import type { MountRef } from './mount-record.ts';
-import { decodeRecord, encodeRecord } from './record-areas.ts';
+import { decodeRecord, encodeRecord, ROOT_NAMESPACE } from './record-areas.ts';
 
 type Mount = Pick<MountRef, 'area'>;
 
 /** In place of an old vault's id: the mount is a copy from a backup, whose original manages the accounts. */
 export const RESTORED_COPY = 'restored-copy';
 
+export const RELEASE_CLUSTER = 'strongroom restore release-cluster';
+
 const HOLD = ['hold'];
 const CLOSED = ['closed'];
+const CLUSTER_AREA = { namespace: ROOT_NAMESPACE, mount: SYSTEM_MOUNT, kind: mountedKind.hold };
+const CLUSTER = ['cluster'];
 const POSTPONED = 'postponed';
 
+export interface ClusterHold {
+  /** Leases that were issued earlier belong to the other cluster. */
+  readonly sinceMs: number;
+  /** The hold has ended, but not all postponed records are due again. */
+  readonly isEnding?: boolean;
+}
+
 export function isHeld(storage: Pick<StorageView, 'get'>, mount: Mount): boolean {
-  return heldFor(storage, mount) !== undefined;
+  return heldFor(storage, mount) !== undefined || isClusterHeld(storage);
+}
+
+export function isClusterHeld(storage: Pick<StorageView, 'get'>): boolean {
+  const hold = clusterHold(storage);
+  return hold !== undefined && hold.isEnding !== true;
+}
+
+export function clusterHold(storage: Pick<StorageView, 'get'>): ClusterHold | undefined {
+  const bytes = storage.get(CLUSTER_AREA, CLUSTER);
+  return bytes && decodeRecord<ClusterHold>(bytes);
+}
+
+export function setClusterHold(storage: StorageTransaction, hold: ClusterHold | undefined): void {
+  if (hold === undefined) storage.delete(CLUSTER_AREA, CLUSTER);
+  else storage.put(CLUSTER_AREA, CLUSTER, encodeRecord(hold));
+}
+
+/** Whether another vault or cluster has issued a lease, and so revokes it while its mount is on hold. */
+export function isForeignLease(storage: Pick<StorageView, 'get'>, lease: LeaseRecord): boolean {
+  return lease.isImported === true || lease.issuedAtMs < (clusterHold(storage)?.sinceMs ?? 0);
 }
 
 export function isRestoredCopy(storage: Pick<StorageView, 'get'>, mount: Mount): boolean {
   return heldFor(storage, mount) === RESTORED_COPY;
 }
 
-/** The old vault's id of a mount that is on hold. */
+/** The old vault's id of a mount that has a hold of its own. */
 export function heldFor(storage: Pick<StorageView, 'get'>, mount: Mount): string | undefined {
   const bytes = storage.get(mount.area(mountedKind.hold), HOLD);
   return bytes && decodeRecord<{ readonly oldId: string }>(bytes).oldId;
@@ -34,7 +69,12 @@ export function heldFor(storage: Pick<StorageView, 'get'>, mount: Mount): string
 
 /** @throws StrongroomError `import.on-hold` */
 export function requireNotHeld(storage: Pick<StorageView, 'get'>, mount: Mount): void {
-  if (!isHeld(storage, mount)) return;
+  if (isClusterHeld(storage))
+    throw new StrongroomError(
+      'import.on-hold',
+      `Cannot change or revoke credentials at another server: this cluster was restored from another one, which may still manage them. If that one is gone, run "${RELEASE_CLUSTER}"`,
+    );
+  if (heldFor(storage, mount) === undefined) return;
   throw new StrongroomError(
     'import.on-hold',
     isRestoredCopy(storage, mount)

@@ -291,7 +291,10 @@ export const smallCases: readonly Case<SmallCluster>[] = [
       await c.start({ slots });
       await c.type(`strongroom operator snapshot restore ${file} --foreign --rehearsal --yes
         export STRONGROOM_TOKEN=${rootToken}`);
-      await mend('rehearsal', /jobs rest/, (advice) => advice.run({ FILE: file }));
+      await mend('rehearsal', /jobs rest/, async (advice) => {
+        await advice.run({ FILE: file });
+        await mend('rehearsal', /on hold/, (next) => next.run());
+      });
     },
   },
   {

@@ -50,7 +50,13 @@ export function nodeActions(
       await using restored = await node.connect(token);
       const read = () => createReadStream(file) as AsyncIterable<Buffer>;
       // The restore waits, because a node that has just started has to unseal first.
-      await restoreSnapshot(restored, read, io.signal, { foreign: true }, 'seal.sealed');
+      await restoreSnapshot(
+        restored,
+        read,
+        io.signal,
+        { foreign: true, rehearsal: true },
+        'seal.sealed',
+      );
       return { sha256: digest.digest('hex'), bytes };
     },
   };

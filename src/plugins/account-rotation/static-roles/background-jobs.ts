@@ -48,6 +48,11 @@ export function backgroundJobs<Settings extends StaticRoleSettings, Role extends
 
   return {
     account: { inRestore, atOnce, changesOutside: () => true, ended: rotate },
-    trial: { inRestore: { partOf: kinds.account }, atOnce, ended: watch },
+    trial: {
+      inRestore: { partOf: kinds.account },
+      atOnce,
+      changesOutside: () => true,
+      ended: watch,
+    },
   };
 }

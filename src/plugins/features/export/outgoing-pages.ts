@@ -4,11 +4,13 @@ import {
   awaitsCutOver,
   CallerRights,
   encodeRecord,
+  isClusterHeld,
   type MountRef,
   mountsOf,
   mountsWithDeleted,
   type NamespaceRef,
   pluginError,
+  RELEASE_CLUSTER,
   ROOT_NAMESPACE,
   type StorageView,
   SYSTEM_MOUNT,
@@ -153,6 +155,11 @@ export async function requireCutOver(
   namespace: NamespaceRef,
   mount?: MountRef,
 ) {
+  if (isClusterHeld(storage))
+    throw pluginError(
+      'export.refused',
+      `Cannot send what another cluster may still manage: send it after "${RELEASE_CLUSTER}"`,
+    );
   if (!(await awaitsCutOver(storage, namespace, mount))) return;
   throw pluginError(
     'export.refused',

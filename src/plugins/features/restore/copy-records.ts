@@ -225,7 +225,8 @@ function valueOf(
 async function* hold(job: RestoreJob, { source, target, staging, isSecond }: Copying): Steps {
   const { mount } = source;
   const isHarmless = job.deps.exported[mount.type]?.isCopyable ?? isAuth(mount.path);
-  const isHeld = !isHarmless && (isSecond || heldFor(job.source, mount) !== undefined);
+  const isForeign = job.backup.clusterId !== job.deps.core.consents.clusterId;
+  const isHeld = !isHarmless && (isSecond || isForeign || heldFor(job.source, mount) !== undefined);
   if (isHeld && !allows(job.context.earlierReleases.allowedFormat, 'heldCopies'))
     throw refused(
       'an earlier release would let the copy rotate passwords; run "strongroom operator finish-upgrade" first',

@@ -1,9 +1,21 @@
-import { invalidRequest } from '../../../lib/index.ts';
-import { defineOperation, mountAt, type Operation, revision } from '../../../vault/index.ts';
+import { invalidRequest, type Timer } from '../../../lib/index.ts';
+import type { Gauge } from '../../../lib/telemetry/index.ts';
+import {
+  clusterHold,
+  defineOperation,
+  type MountRef,
+  mountAt,
+  type Operation,
+  revision,
+  setClusterHold,
+  stateMounts,
+} from '../../../vault/index.ts';
 import { endHold, heldFor, RESTORED_COPY, resumePostponed } from '../../../vault/records/index.ts';
 import type { RestoreDeps } from './restore-job.ts';
 
 const RECORDS_AT_ONCE = 500;
+/** A former leader reports the hold for this long. */
+const GAUGE_HOLDS_MS = 30_000;
 
 export const release = ({ core }: RestoreDeps): Operation =>
   defineOperation({
@@ -38,3 +50,65 @@ export const release = ({ core }: RestoreDeps): Operation =>
       },
     },
   });
+
+/** The record stays until all postponed work is due again, so the alert lasts until an interrupted release is repeated. */
+export const releaseCluster = ({ core }: RestoreDeps): Operation =>
+  defineOperation({
+    name: 'restore.releaseCluster',
+    summary:
+      'Takes over the rotations, revocations and syncs of the cluster whose snapshot was restored',
+    pathTemplate: 'sys/restore/release-cluster',
+    capability: 'update',
+    needsSudo: () => true,
+    rootNamespaceOnly: true,
+    request: {},
+    response: { revision },
+    run: {
+      kind: 'procedure',
+      async handle(c) {
+        const { result: hold } = await c.transact((storage) => {
+          const found = clusterHold(storage);
+          if (found !== undefined) setClusterHold(storage, { ...found, isEnding: true });
+          return found;
+        });
+        if (hold === undefined) return {};
+        for (const mount of await mountsWithoutOwnHold(core))
+          while ((await c.transact((tx) => resumePostponed(tx, mount, RECORDS_AT_ONCE))).result);
+        await c.transact((storage) => setClusterHold(storage, undefined));
+        return {};
+      },
+    },
+  });
+
+export function holdGauge({ core }: RestoreDeps): { name: string; run(): Promise<void> } {
+  let registered: Gauge | undefined;
+  let end: Timer | undefined;
+  return {
+    name: 'cluster-hold',
+    run() {
+      // Plug-ins are also built without a core, only for their declarations.
+      registered ??= core.metrics.gauge({
+        name: 'strongroom_restore_on_hold',
+        help: "1 if the cluster was restored from another one, and has not taken over that one's rotations and revocations",
+      });
+      const gauge = registered;
+      using view = core.storage.view();
+      const isOnHold = clusterHold(view) !== undefined;
+      gauge.set(Number(isOnHold));
+      end?.cancel();
+      if (isOnHold) end = core.clock.after(GAUGE_HOLDS_MS, () => gauge.set(0));
+      return Promise.resolve();
+    },
+  };
+}
+
+/** Includes deleted mounts, because their leases are still revoked. */
+async function mountsWithoutOwnHold({
+  storage,
+}: RestoreDeps['core']): Promise<readonly MountRef[]> {
+  using view = storage.view();
+  const found: MountRef[] = [];
+  for await (const { mount } of stateMounts(view))
+    if (heldFor(view, mount) === undefined) found.push(mount);
+  return found;
+}

@@ -18,7 +18,7 @@ import {
   systemKind,
 } from '../../../vault/index.ts';
 import { id, progress, type Selection, selection, storedSource } from './messages.ts';
-import { release } from './release.ts';
+import { holdGauge, release, releaseCluster } from './release.ts';
 import { type RestoreDeps, RestoreJob, type Steps } from './restore-job.ts';
 import { restoreKey } from './restore-keys.ts';
 import { restoreNamedMount } from './restore-mount.ts';
@@ -51,7 +51,16 @@ export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
     kind: 'system',
     type: 'restore',
     about: 'Restores one mount, namespace, key, secret or setting from a backup.',
-    actions: ['listSources', 'open', 'upload', 'close', 'begin', 'step', 'release'],
+    actions: [
+      'listSources',
+      'open',
+      'upload',
+      'close',
+      'begin',
+      'step',
+      'release',
+      'releaseCluster',
+    ],
     errors: {
       'restore.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'restore.refused': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
@@ -63,9 +72,13 @@ export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
       begin(deps, sessions),
       step(deps, sessions),
       release(deps),
+      releaseCluster(deps),
     ],
     records: { staged: { number: systemKind.stagedRestore, inRestore: 'data' } },
-    duties: [{ name: 'partial-restores', run: () => eraseAbandoned(deps.core, sessions) }],
+    duties: [
+      { name: 'partial-restores', run: () => eraseAbandoned(deps.core, sessions) },
+      holdGauge(deps),
+    ],
     forget: () => sessions.forget(),
   };
 }

@@ -3,6 +3,7 @@ import { deferred, fromHex, hex, latin1Text, StrongroomError, sleep } from '../.
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import type { Counter, Gauge } from '../../../lib/telemetry/index.ts';
 import {
+  isClusterHeld,
   isRehearsal,
   type MountRef,
   mountsOf,
@@ -162,7 +163,7 @@ export class Syncer implements Disposable {
 
   async #round(): Promise<void> {
     const { backend, clock, random } = this.#core;
-    if (!backend.isLeader() || backend.barrier() === undefined || isRehearsal(backend.store))
+    if (!backend.isLeader() || backend.barrier() === undefined || this.#isCopy())
       return this.forget();
     this.#lead ??= { id: hex(random.bytes(8)), stop: new AbortController(), queues: new Map() };
     const changed = this.#pending;
@@ -173,6 +174,12 @@ export class Syncer implements Disposable {
     this.#nextLookMs = clock.monotonicMs() + LOOK_MS;
     const isCalm = !(await this.#scanAll());
     if (isCalm && this.#nextLookMs > 0) this.#nextLookMs = clock.monotonicMs() + CALM_MS;
+  }
+
+  /** A copy of another cluster would overwrite what that one has synced. */
+  #isCopy(): boolean {
+    using view = this.#core.storage.view();
+    return isRehearsal(this.#core.backend.store) || isClusterHeld(view);
   }
 
   /** Queues the copies of secrets whose records have changed. */

@@ -93,6 +93,7 @@ async function list(
     .map((state) => ({ state, report: new RestoreReport(sight, 'brief') }));
   const response = () => ({
     isRehearsal: isRehearsal(store),
+    isOnHold: restores.isOnHold(),
     states: all.map(({ state: { id, replacedAtMs, revived = [] }, report }) => ({
       id,
       replacedAtMs,

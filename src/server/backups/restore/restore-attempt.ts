@@ -13,13 +13,18 @@ import { StrongroomError } from '../../../lib/index.ts';
 import { runTask } from '../../../lib/jobs/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import {
+  clusterHold,
+  DAMAGED,
   type Difference,
   Exceptions,
   type KeptToken,
   keepToken,
   REHEARSAL_RECORD,
+  RELEASE_CLUSTER,
   RestoreReport,
   reportRemainder,
+  setClusterHold,
+  unlessDamaged,
 } from '../../../vault/index.ts';
 import { systemWrites } from '../../cluster/records/system-records.ts';
 import { copiedRecords, supersededStates } from '../replaced/keep-state.ts';
@@ -44,6 +49,7 @@ const WRITE_MS = 60_000;
 const REVIVED_MAX = 20;
 const TOKEN_STAYS =
   'Your token stays valid, although it is newer than the snapshot, but only with the policies that a new login would get. After the restore, check that you can log in before it expires';
+const ON_HOLD = `The cluster is on hold: it serves, but rotates no password, revokes no restored lease and syncs no secret, because the snapshot's cluster may still do so. If that cluster is gone, run "${RELEASE_CLUSTER}"`;
 const UNLISTED =
   'Cannot list the people who were disabled and the certificates that were revoked since the snapshot: they are valid again, so look for them in the audit log. Newer keys and passwords are not listed either';
 
@@ -170,11 +176,31 @@ export class RestoreAttempt {
     await restored
       .transact((storage) => restores.listStates(replaced?.view, storage, states))
       .catch(this.#warning('Cannot update the list of deleted items, because it is damaged'));
+    await this.#hold(replaced, restored).catch(
+      this.#warning('Cannot put the cluster on hold, because the snapshot is damaged'),
+    );
     // The state may be damaged, or half replaced by an interrupted restore.
     const counters = await survival
       .counters(replaced?.view)
       .catch(() => new Map<string, Uint8Array>());
     return { states, counters };
+  }
+
+  /** Another cluster's snapshot starts on hold. Carried passwords and leases may be that cluster's too, so a present hold stays. */
+  async #hold(replaced: SourceState | undefined, restored: RestoredState): Promise<void> {
+    const { origin, takenAtMs } = this.#source;
+    const present =
+      replaced && this.#plan.carriesForward
+        ? unlessDamaged(() => clusterHold(replaced.view))
+        : undefined;
+    const isOnHold = await restored.transact((storage) => {
+      // The later of the two clocks counts, so that no lease of the snapshot passes for one of this cluster.
+      const sinceMs = Math.max(this.#deps.clock.wallMs(), takenAtMs);
+      if (origin.ofCluster !== undefined) setClusterHold(storage, { sinceMs });
+      else if (present !== undefined && present !== DAMAGED) setClusterHold(storage, present);
+      return clusterHold(storage) !== undefined;
+    });
+    if (isOnHold) this.#warn(ON_HOLD);
   }
 
   async #copy(replacement: StateReplacement, state: ReplacedState): Promise<void> {

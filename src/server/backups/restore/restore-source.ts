@@ -25,6 +25,7 @@ const SNAPSHOT_BYTES_MAX = 1024 ** 4;
 export interface RestoreSource extends StagedState {
   readonly facts: Pick<RestoreFacts, 'sha256' | 'replacedState' | 'ofCluster' | 'takenAt'>;
   readonly bytes: number;
+  readonly takenAtMs: number;
   readonly origin: Pick<PastRestore, 'from' | 'ofCluster'>;
   /** Whether the present state descends from one that had the staged record with this revision. */
   readonly isShared: (revision: number) => boolean;
@@ -70,6 +71,7 @@ export async function stageFile(
         takenAt: new Date(header.takenAtMs).toUTCString(),
       },
       bytes: arrived.bytes,
+      takenAtMs: header.takenAtMs,
       origin: { from: store.revision, ofCluster },
       isShared: sharedHistory({ lineage: presentLineage(deps) }, target),
       hints:
@@ -110,6 +112,7 @@ export async function stageReplaced(deps: RestoreDeps, id: string): Promise<Rest
       takenAt: new Date(state.replacedAtMs).toUTCString(),
     },
     bytes: state.bytes,
+    takenAtMs: state.replacedAtMs,
     origin: { from: state.revision },
     isShared: (revision) => revision <= sharedUpTo,
     hints: {

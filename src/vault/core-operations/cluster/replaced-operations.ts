@@ -41,6 +41,12 @@ const listResponse = {
   revision,
   states: { type: { list: { message: state } }, about: 'The states, the oldest first' },
   isRehearsal: { type: 'bool', about: 'Whether this cluster is a copy whose background jobs rest' },
+  isOnHold: {
+    type: 'bool',
+    since: '0.5.0',
+    about:
+      'Whether this cluster leaves rotations and revocations to the one that it was restored from',
+  },
   progress,
   cursor,
 } as const satisfies MessageSpec;

@@ -2,7 +2,7 @@ import { StrongroomError } from '../../../lib/index.ts';
 import { mountsOf } from '../../mounts/mount-at.ts';
 import { namespacesWithin } from '../../namespaces/namespaces-within.ts';
 import type { ProcedureContext } from '../../plugin/operations/contexts.ts';
-import { endHold, isHeld, isRestoredCopy, resumePostponed } from '../../records/hold.ts';
+import { endHold, heldFor, isRestoredCopy, resumePostponed } from '../../records/hold.ts';
 import { mountedKind } from '../../records/lease-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import { systemArea, systemKind } from '../../records/record-areas.ts';
@@ -56,7 +56,7 @@ async function release(c: ProcedureContext, namespace: NamespaceRef): Promise<vo
     const step = async (storage: StorageTransaction) => {
       requireCuttingOver(storage);
       if (isRestoredCopy(storage, mount)) return false;
-      if (isHeld(storage, mount)) endHold(storage, mount);
+      if (heldFor(storage, mount) !== undefined) endHold(storage, mount);
       forget(storage, mount.area(mountedKind.importNote));
       return await resumePostponed(storage, mount, RECORDS_AT_ONCE);
     };

@@ -5,7 +5,7 @@ import { notMounted } from '../../mounts/mount-table.ts';
 import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import type { ProcedureContext } from '../../plugin/operations/contexts.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
-import { isHeld } from '../../records/hold.ts';
+import { heldFor } from '../../records/hold.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { StorageTransaction } from '../../storage/storage.ts';
 import { digestOf, ImportNotes, type ItemName } from './import-notes.ts';
@@ -109,7 +109,7 @@ async function storeItem(
   const digest = digestOf(JSON.stringify(value));
   if (note === undefined && importer !== undefined) {
     const { mount } = notes;
-    if (importer.exists === undefined && mount !== undefined && !isHeld(storage, mount))
+    if (importer.exists === undefined && mount && heldFor(storage, mount) === undefined)
       throw invalidRequest('its mount was not created by this import');
     if (!overwrite && importer.exists?.(context, item.name, value as never))
       throw invalidRequest(TAKEN);

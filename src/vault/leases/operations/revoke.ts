@@ -1,7 +1,7 @@
 import { asDuty } from '../../plugin/hooks/duty-context.ts';
 import type { ProcedureContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
-import { requireNotHeld } from '../../records/hold.ts';
+import { isForeignLease, requireNotHeld } from '../../records/hold.ts';
 import { DAMAGED } from '../../storage/damaged.ts';
 import type { StorageTransaction } from '../../storage/storage.ts';
 import { readSoundToken, replaceDamaged } from '../../tokens/damaged-token.ts';
@@ -70,7 +70,7 @@ async function revoke(
 ) {
   const { result: found } = await c.transact(async (storage) => {
     const lease = await findLease(storage, c.namespace.uuid, request.leaseId);
-    if (lease.kind === 'lease' && lease.record.isImported === true)
+    if (lease.kind === 'lease' && isForeignLease(storage, lease.record))
       requireNotHeld(storage, lease.at.mount);
     if (lease.kind === 'token') revokeToken(storage, lease.location);
     else if (lease.kind === 'lease') markEnding(storage, lease.at, lease.record);

@@ -43,6 +43,7 @@ async function start(failing = '') {
     waitingMs: () => 1000,
     listStates: () => Promise.resolve(),
     checkPasswords: () => Promise.resolve({ working: 0, next: 0 }),
+    isOnHold: () => false,
     sightOf: () => () => true,
     transact: () => undefined,
   };

@@ -26,6 +26,7 @@ export function rotationStateRecords(deps: RotationDeps): RecordKind {
     inRestore: rotatedInRestore(deps),
     // Many secrets are rotated at the same time, so that a slow hook doesn't hold up the others.
     atOnce: { all: 32, inFolder: 32 },
+    changesOutside: () => true,
     ended: (c, path) => rotateWhenDue(deps, c, path.join('/')),
   };
 }
