@@ -4,7 +4,7 @@ import type { ImportContext, Importer } from '../plugin/hooks/importer.ts';
 import type { IssuedLease, LeaseKind } from '../plugin/hooks/lease-kind.ts';
 import type { LeaseRecord } from '../records/lease-record.ts';
 import { pathSegments } from '../storage/paths.ts';
-import { importedToken, type TokenName } from '../tokens/token-importer.ts';
+import { importedToken, isRevokedHere, type TokenName } from '../tokens/token-importer.ts';
 import { dropLease, enterUnderToken, idOf, putLease, readLease } from './lease-store.ts';
 
 /** A lease of another vault. Its name is its id without the mount's path. */
@@ -51,18 +51,20 @@ export function leaseImporter<Old>(
       const holder = tokenName && importedToken(storage, tokenName);
       const token = holder && { namespace: hex(holder.namespace), hash: holder.hash };
       const { maxMs } = lifeTimesOf(storage, mount);
+      // The cut-over revokes the leases of a token that was revoked here.
+      const isEnding = tokenName !== undefined && isRevokedHere(storage, tokenName);
       const record: LeaseRecord = {
         ...times,
         kind: kindName,
         data: dataOf(c, data, idOf(at)),
-        state: 'live',
+        state: isEnding ? 'ending' : 'live',
         // A renewal never ends a lease earlier than the old vault has promised.
         maxTtlMs: Math.max(Math.min(maxTtlMs || maxMs, maxMs), times.endsAtMs - times.issuedAtMs),
         isImported: true,
         networks: mount.egress.networks,
         ...(token && { token }),
       };
-      putLease(storage, at, record, record.endsAtMs > c.nowMs ? record.endsAtMs : 1);
+      putLease(storage, at, record, !isEnding && record.endsAtMs > c.nowMs ? record.endsAtMs : 1);
       if (token !== undefined) enterUnderToken(storage, at, token);
     },
     remove,

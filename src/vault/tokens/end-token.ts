@@ -7,6 +7,7 @@ import type { TokenRecord } from '../records/token-record.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { ListedPage, StorageTransaction, StorageView } from '../storage/storage.ts';
 import { replaceDamaged } from './damaged-token.ts';
+import { hasEndedEarly, noteRevocation } from './imported-revocations.ts';
 import {
   childrenOf,
   dropToken,
@@ -62,11 +63,21 @@ export function tokenLeftover(ended: Counter): Leftover {
       const record = readToken(storage, location);
       if (record === undefined || !isDue(record, nowMs)) return true;
       if (!isAlone(storage, location)) return false;
-      dropToken(storage, location, record);
+      drop(storage, location, record, nowMs);
       ended.add(1);
       return true;
     },
   };
+}
+
+function drop(
+  storage: StorageTransaction,
+  location: TokenLocation,
+  record: TokenRecord,
+  nowMs: number,
+): void {
+  if (hasEndedEarly(record, nowMs)) noteRevocation(storage, location.namespace, record.accessor);
+  dropToken(storage, location, record);
 }
 
 function isAlone(storage: StorageView, { namespace, hash }: TokenLocation): boolean {
@@ -154,12 +165,12 @@ async function endStep(
     const found = unlessDamaged(() => readIfKeyed(storage, child));
     if (found === DAMAGED) replaceDamaged(storage, child);
     else if (found !== undefined)
-      putToken(storage, child.namespace, child.hash, orphaned(record, found));
+      putToken(storage, child.namespace, child.hash, orphaned(record, found, nowMs));
     forgetChild(storage, location, child);
   }
   if (children.length === CHILDREN_A_STEP) return true;
   if ((await endHeld(storage, location, CHILDREN_A_STEP)) >= CHILDREN_A_STEP) return true;
-  dropToken(storage, location, record);
+  drop(storage, location, record, nowMs);
   ended.add(1);
   return false;
 }
@@ -189,8 +200,11 @@ function isDue(record: TokenRecord, nowMs: number): boolean {
  * The new record of a child whose parent has ended. It either becomes an orphan or ends, too. A child that was revoked
  * without its own children stays that way, so that those live on.
  */
-function orphaned(parent: TokenRecord, child: TokenRecord): TokenRecord {
+function orphaned(parent: TokenRecord, child: TokenRecord, nowMs: number): TokenRecord {
   const { parent: _, ...rest } = child;
   if (parent.revoked === 'leaving-orphans') return { ...rest, depth: 0 };
-  return { ...rest, revoked: child.revoked ?? 'with-children' };
+  if (child.revoked !== undefined) return rest;
+  // The expiry is passed on, so that the child does not count as revoked on purpose.
+  const { expiresAtMs } = hasEndedEarly(parent, nowMs) ? child : parent;
+  return { ...rest, expiresAtMs, revoked: 'with-children' };
 }

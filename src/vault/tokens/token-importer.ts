@@ -12,6 +12,7 @@ import { pathSegments } from '../storage/paths.ts';
 import type { StorageView } from '../storage/storage.ts';
 import type { Authenticator } from './authenticator.ts';
 import { checkNetworks } from './bound-addresses.ts';
+import { hasEndedEarly, isRevocationNoted } from './imported-revocations.ts';
 import { storedUsers, USERS_METHOD } from './login-users.ts';
 import { checkMeta } from './new-token.ts';
 import {
@@ -57,6 +58,11 @@ export function tokenImporter(authenticator: Authenticator): Importer<ImportedTo
       if (here !== undefined) return here.revoked === undefined || here.accessor !== accessor;
       return importedToken(storage, { namespace: namespace.path, accessor }) !== undefined;
     },
+    isRevoked({ storage, namespace, nowMs }, accessor) {
+      const location = importedToken(storage, { namespace: namespace.path, accessor });
+      const record = location && readToken(storage, location);
+      return record !== undefined && hasEndedEarly(record, nowMs);
+    },
     put(c, accessor, { token, parent, method, record }) {
       const location = locate(token);
       if (!equalBytes(location.namespace, c.namespace.uuid))
@@ -87,11 +93,21 @@ export function importedToken(
   storage: StorageView,
   { namespace: path, accessor }: TokenName,
 ): TokenLocation | undefined {
-  const id = path === '' ? hex(ROOT_NAMESPACE) : readNamespace(storage, path.split('/'))?.uuid;
-  const uuid = id === undefined ? undefined : fromHex(id);
+  const uuid = namespaceIdOf(storage, path);
   if (uuid === undefined || !storage.has(systemArea(uuid, systemKind.accessor), [accessor]))
     return undefined;
   return locationOfAccessor(storage, { uuid, path }, accessor);
+}
+
+/** Whether an imported token was revoked here. The items of a run come after their tokens, whose notes know it by then. */
+export function isRevokedHere(storage: StorageView, { namespace, accessor }: TokenName): boolean {
+  const uuid = namespaceIdOf(storage, namespace);
+  return uuid !== undefined && isRevocationNoted(storage, uuid, accessor);
+}
+
+function namespaceIdOf(storage: StorageView, path: string): Uint8Array | undefined {
+  const id = path === '' ? hex(ROOT_NAMESPACE) : readNamespace(storage, path.split('/'))?.uuid;
+  return id === undefined ? undefined : fromHex(id);
 }
 
 function check(record: ImportedToken['record'], before: TokenRecord | undefined): void {

@@ -20,6 +20,10 @@ interface ImportedSecretId extends SecretId {
 export const secretIdImporter: Importer<ImportedSecretId> = {
   // The role may have been deleted and written again.
   isAlwaysStored: true,
+  isRevoked(c, name) {
+    const [role = '', accessor = ''] = name.split('/');
+    return roles.read(c, role) !== undefined && accessors.read(c, role, accessor) === undefined;
+  },
   put(c, name, { hmac, hmacKey, ...secretId }) {
     const [role = ''] = name.split('/');
     if (roles.read(c, role) === undefined) throw invalidRequest('its role was not imported');
@@ -33,7 +37,9 @@ export const secretIdImporter: Importer<ImportedSecretId> = {
     // A custom secret id that was destroyed and created again has the same HMAC, but another accessor.
     const before = secretIds.read(c, role, hmac);
     if (before !== undefined) dropSecretId(c, [role, hmac], before);
-    writeSecretId(c, [role, hmac], stored);
+    // Uses that were spent here stay spent.
+    const usesHere = before?.accessor === stored.accessor ? before.usesLeft : stored.usesLeft;
+    writeSecretId(c, [role, hmac], { ...stored, usesLeft: Math.min(stored.usesLeft, usesHere) });
     accessors.write(c, [role, stored.accessor], { hash: hmac });
   },
   remove(c, name) {

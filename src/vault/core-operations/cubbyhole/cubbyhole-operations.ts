@@ -19,7 +19,7 @@ import { systemArea, systemKind } from '../../records/record-areas.ts';
 import { folderSegments, pathSegments } from '../../storage/paths.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
-import { importedToken } from '../../tokens/token-importer.ts';
+import { importedToken, isRevokedHere } from '../../tokens/token-importer.ts';
 
 const DATA_BYTES_MAX = 512 * 1024;
 const PATH = 'cubbyhole/{path}';
@@ -88,6 +88,8 @@ const importer: Importer<{ readonly data: string }> = {
   // The data is deleted when its token expires here, which the old vault may have renewed.
   isAlwaysStored: true,
   put(c, name, value) {
+    const [accessor = ''] = name.split('/');
+    if (isRevokedHere(c.storage, { namespace: c.namespace.path, accessor })) return;
     const location = importedLocation(c, name);
     if (location === undefined) throw invalidRequest('its token is not here');
     c.storage.put(location.area, location.path, utf8Bytes(value.data));

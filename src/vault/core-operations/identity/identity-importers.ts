@@ -54,6 +54,7 @@ type ImportedGroup = Omit<GroupRecord, 'id' | 'alias' | 'memberGroups' | 'parent
 
 const entity: Importer<ImportedEntity> = {
   exists: ({ storage, namespace }, id) => readEntity(storage, namespace.uuid, id) !== undefined,
+  tiesOf: (c, { aliases }) => methodsOf(c, aliases),
   async isIncomplete(c, id, { aliases }) {
     const here = entityAt(c, id);
     return here !== undefined && (await lacksAlias(c, here.aliases, aliases));
@@ -90,6 +91,7 @@ const entity: Importer<ImportedEntity> = {
 
 const group: Importer<ImportedGroup> = {
   exists: (c, id) => groupAt(c, id) !== undefined,
+  tiesOf: (c, { alias }) => methodsOf(c, alias ? [alias] : []),
   async isIncomplete(c, id, { alias }) {
     const here = alias && groupAt(c, id);
     if (alias === undefined || here === undefined) return false;
@@ -206,6 +208,12 @@ async function located<Alias extends { readonly name: string; readonly accessor:
   const mount = known.get(accessor) ?? (await mountOfAccessor(storage, namespace, accessor));
   mounts.set(storage, known.set(accessor, mount));
   return { ...alias, name: aliasName(mount.type, alias.name), mount };
+}
+
+async function methodsOf(c: ImportContext, sent: readonly Sent<GroupAlias>[]): Promise<string> {
+  const ids: string[] = [];
+  for (const alias of sent) ids.push((await located(c, alias)).mount.uuid);
+  return ids.join();
 }
 
 /** An auth method that was disabled here and imported again has its accessor as before, but none of its aliases. */

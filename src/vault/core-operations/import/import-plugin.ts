@@ -13,6 +13,8 @@ import {
   StrongroomError,
   utf8Text,
 } from '../../../lib/index.ts';
+import type { VaultBackend } from '../../contract/vault-backend.ts';
+import { ImportNotes } from '../../mounts/import-notes.ts';
 import { revision, warnings } from '../../plugin/messages/common-fields.ts';
 import { type MessageOf, message } from '../../plugin/messages/message.ts';
 import type { ProcedureContext, ReadContext } from '../../plugin/operations/contexts.ts';
@@ -21,7 +23,6 @@ import type { Plugin } from '../../plugin/plugin.ts';
 import { nameWithSlash } from '../identity/identity-messages.ts';
 import { lockoutImporter } from '../lockout/lockout-importer.ts';
 import { cutOver } from './cut-over.ts';
-import { ImportNotes } from './import-notes.ts';
 import { begun, readState, requireRun, writeState } from './import-state.ts';
 import { mountImporter, namespaceImporter } from './mount-importer.ts';
 import { type SentItem, storeItems } from './store-items.ts';
@@ -66,6 +67,7 @@ export interface ImportDeps {
   /** Checks that all nodes can read what an import stores. @throws StrongroomError `cluster.change-refused` */
   readonly prepare?: ((feature: 'imported', signal: Cancellation) => Promise<void>) | undefined;
   readonly wake: () => void;
+  readonly backend: Pick<VaultBackend, 'prepareSealWrap'>;
 }
 
 const run = { type: 'uint64', about: 'The number of the run' } as const;
@@ -104,7 +106,7 @@ export function importPlugin(deps: ImportDeps): Plugin {
       rehearsal(deps),
     ],
     importers: {
-      mount: mountImporter(deps.plugins),
+      mount: mountImporter(deps),
       namespace: namespaceImporter,
       lockout: lockoutImporter,
     },

@@ -1,6 +1,7 @@
 /** Stores a batch of items from another vault in one transaction, each together with its note. */
 import { setImmediate } from 'node:timers/promises';
 import { InvariantError, invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import { digestOf, ImportNotes, type ItemName } from '../../mounts/import-notes.ts';
 import { notMounted } from '../../mounts/mount-table.ts';
 import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import type { ProcedureContext } from '../../plugin/operations/contexts.ts';
@@ -8,7 +9,6 @@ import type { Plugin } from '../../plugin/plugin.ts';
 import { heldFor } from '../../records/hold.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { StorageTransaction } from '../../storage/storage.ts';
-import { digestOf, ImportNotes, type ItemName } from './import-notes.ts';
 import { requireRun } from './import-state.ts';
 
 /** Other requests and Raft get a turn after this many items. */
@@ -86,7 +86,8 @@ async function storeAll(attempt: Attempt): Promise<readonly Outcome[]> {
     }
     // The earlier version of a refused item stays, because the old vault still has the item.
     const note = outcome.startsWith('!') && batch.run !== 0 && notes.read(storage, item);
-    if (note && item.value !== null) notes.write(storage, { ...note, run: batch.run });
+    if (note && item.value !== null)
+      notes.write(storage, { ...note, run: batch.run, isRefused: true });
     outcomes.push(outcome);
   }
   return outcomes;
@@ -100,6 +101,11 @@ async function storeItem(
 ): Promise<Outcome> {
   const importer = importerOf(plugins, item.importer, notes.mount);
   const note = notes.read(storage, item);
+  if (note?.isRevoked || (note && !note.isRefused && importer?.isRevoked?.(context, item.name))) {
+    // The note outlasts a run that lacks the item, because a later one may have it again.
+    if (run !== 0) notes.write(storage, { ...note, run, isRevoked: true });
+    return 'same';
+  }
   if (value === null) {
     if (note === undefined || run === 0) return 'same';
     await importer?.remove(context, item.name);
@@ -116,10 +122,14 @@ async function storeItem(
   }
   const isSame = note?.digest === digest;
   if (run !== 0) {
+    const ties = await importer?.tiesOf?.(context, value as never);
     const isDue = !isSame || overwrite || importer?.isAlwaysStored;
-    if (isDue || (await importer?.isIncomplete?.(context, item.name, value as never)))
+    if (
+      isDue ||
+      (ties !== note?.ties && (await importer?.isIncomplete?.(context, item.name, value as never)))
+    )
       await importer?.put(context, item.name, value as never, overwrite);
-    notes.write(storage, { ...item, digest, run });
+    notes.write(storage, { ...item, digest, run, ties });
   }
   return isSame ? 'same' : note === undefined ? 'new' : 'changed';
 }

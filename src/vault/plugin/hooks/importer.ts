@@ -15,7 +15,11 @@ export interface Importer<Value = never> {
   exists?(c: ImportContext, name: string, value: Value): boolean;
   /** The item is stored again in each run, even if it hasn't changed in the old vault. */
   readonly isAlwaysStored?: true;
-  /** Whether an item that hasn't changed in the old vault must be stored again, because a part of it is gone here. */
+  /** Whether an item that an earlier run has stored was revoked here. It then stays so, even with `overwrite`. */
+  isRevoked?(c: ImportContext, name: string): boolean;
+  /** Identifies the mounts here that parts of the item belong to. While they stay, a missing part was deleted on purpose. */
+  tiesOf?(c: ImportContext, value: Value): Promise<string>;
+  /** Whether an unchanged item must be stored again, because a part of it is gone with one of those mounts. */
   isIncomplete?(c: ImportContext, name: string, value: Value): Promise<boolean>;
   /**
    * Stores the item, or replaces its earlier version. Only a holder of a root token can send one.

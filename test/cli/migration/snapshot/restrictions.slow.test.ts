@@ -120,6 +120,36 @@ it('earlier logins go while the newer version of a policy is refused, and return
   expect(await statuses()).toEqual([200, 200, 200]);
 });
 
+it('tokens, secret ids and aliases that were revoked here stay so', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  await to.bring(entries);
+  const { role_id, secret_id } = held['a secret id'];
+  const tokens = [...entries]
+    .filter(([path]) => path.startsWith('sys/token/id/'))
+    .map(([, value]) => JSON.parse(value.toString()))
+    .filter(({ policies }) => !policies.includes('root'));
+  const [kept] = tokens.splice(
+    tokens.findIndex(({ path }) => path === 'auth/approle/login'),
+    1,
+  );
+  for (const { id } of tokens) await to.vault.send('POST auth/token/revoke', { token: id });
+  await to.vault.write('auth/approle/role/web/secret-id/destroy', { secret_id });
+  const aliases = async () =>
+    (await to.vault.read(`identity/entity/id/${held['identities with their ids'].entity}`))
+      .aliases ?? [];
+  for (const { id } of await aliases()) await to.vault.ask(`DELETE identity/entity-alias/id/${id}`);
+
+  expect((await to.bring(entries)).faults).toEqual([]);
+  expect(await aliases()).toEqual([]);
+  await to.bring(entries, '--overwrite');
+  const statusOf = async (token: string) =>
+    (await to.vault.as(token).send('GET auth/token/lookup-self')).status;
+  for (const { id } of tokens) expect(await statusOf(id)).toBe(403);
+  expect(await statusOf(kept.id)).toBe(200);
+  await expect(to.vault.login('approle/login', { role_id, secret_id })).rejects.toThrow('400');
+});
+
 it('an auth method that was disabled here returns with its aliases', async () => {
   await using to = await startMovingIn();
   const entries = await realEntries();

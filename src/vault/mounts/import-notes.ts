@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
-import { StrongroomError } from '../../../lib/index.ts';
-import { mountAt } from '../../mounts/mount-at.ts';
-import { isOwnMount } from '../../mounts/own-mounts.ts';
-import { mountedKind } from '../../records/lease-record.ts';
-import type { MountRef } from '../../records/mount-record.ts';
-import type { NamespaceRef } from '../../records/namespace-record.ts';
-import { decodeRecord, encodeRecord, systemArea, systemKind } from '../../records/record-areas.ts';
-import type { RecordArea, StorageTransaction, StorageView } from '../../storage/storage.ts';
+import { StrongroomError } from '../../lib/index.ts';
+import { mountedKind } from '../records/lease-record.ts';
+import type { MountRef } from '../records/mount-record.ts';
+import type { NamespaceRef } from '../records/namespace-record.ts';
+import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import type { RecordArea, StorageTransaction, StorageView } from '../storage/storage.ts';
+import { mountAt } from './mount-at.ts';
+import { isOwnMount } from './own-mounts.ts';
 
 export interface ItemName {
   /** "" for an item that the command writes with an ordinary request. */
@@ -20,6 +20,12 @@ export interface Note extends ItemName {
   readonly digest: string;
   /** The latest run whose snapshot had the item. */
   readonly run: number;
+  /** The item was revoked here, so no run stores it again. */
+  readonly isRevoked?: boolean;
+  /** The latest run could not store the item, so its absence is no revocation. */
+  readonly isRefused?: boolean;
+  /** See `Importer.tiesOf`. */
+  readonly ties?: string | undefined;
 }
 
 /** The notes of one mount's imported items. They are deleted with the mount, and at the cut-over. */
@@ -30,7 +36,7 @@ export class ImportNotes {
   readonly #folder: readonly string[];
 
   /** @throws StrongroomError `mount.not-found` */
-  constructor(storage: StorageView, { uuid }: NamespaceRef, at: string) {
+  constructor(storage: StorageView, { uuid }: Pick<NamespaceRef, 'uuid'>, at: string) {
     const found = isOwnMount(at) ? undefined : mountAt(storage, uuid, at);
     if (!isOwnMount(at) && found?.path !== '')
       throw new StrongroomError('mount.not-found', 'Nothing is mounted at this path');
