@@ -55,11 +55,12 @@ export async function importFromSnapshot(cli: Cli, file: string): Promise<number
   const report = new migration.SnapshotReport(remarks?.write);
   progress.show(() => report.progress);
   const overwrites = options.flag('overwrite');
+  const withoutSealWrap = options.flag('without-seal-wrap');
   const cluster = { call: client.call, http, signal };
   await using copy = isCheck
     ? await migration.openRehearsal(cluster, target.token ?? '')
     : undefined;
-  await migration.importSnapshot(old, { ...cluster, ...copy, report, overwrites });
+  await migration.importSnapshot(old, { ...cluster, ...copy, report, overwrites, withoutSealWrap });
   const { outcome } = report;
   cli.print({ document: outcome, table: () => textOf(outcome, isCheck) });
   return outcome.faults === 0 ? exitStatus.ok : exitStatus.failedCheck;

@@ -56,6 +56,7 @@ export const importCommands: CommandTable = {
         '"-" or @FILE with its unseal shares, one on each line (otherwise prompted for)',
       '--seal <file>': 'with auto-unseal: a file that describes its HSM or key service',
       '--overwrite': 'also replace what was created or changed here',
+      '--without-seal-wrap': 'do not wrap the mounts that have seal_wrap, which needs an HSM',
       '--report <file>': 'write everything that is left out to this file, as lines of JSON',
     },
     run: importFromSnapshot,

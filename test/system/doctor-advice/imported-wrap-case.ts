@@ -14,6 +14,7 @@ export const importedWrapCase: Case<SmallCluster> = {
       options: {},
       tuning: {},
       inertFlags: ['seal_wrap', 'local'],
+      staysUnwrapped: true,
     };
     const items = btoa(
       JSON.stringify({ items: [{ importer: 'import.mount', name: 'old', value }] }),

@@ -38,7 +38,7 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace) {
   const system = into('sys', true);
   const target = new TargetVault(run.http, old.path, run.signal);
   await system.send(
-    () => mountItems(old),
+    () => mountItems(old, run.withoutSealWrap),
     (item, outcome) => {
       if (item.kind === 'record' && !outcome.startsWith('!')) old.arrived.add(item.name);
     },

@@ -24,6 +24,7 @@ export interface SnapshotRun {
   /** The number that the cluster has given to this run. */
   readonly number: number;
   readonly overwrites: boolean;
+  readonly withoutSealWrap: boolean;
   readonly signal: AbortSignal;
 }
 

@@ -4,6 +4,7 @@ import type { SealWrapKey } from '../../../barrier/index.ts';
 import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../lib/telemetry/index.ts';
 import { anyMethods, decodeStrictly, encodeMessage } from '../../../lib/wire/index.ts';
+import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Store, Transaction } from '../../../store/index.ts';
 import {
   type AuditSink,
@@ -84,13 +85,15 @@ async function openCopied(
   const records = new SystemRecords(store, commit);
   const allow = (feature: MarkedFeature, signal: Cancellation) =>
     prepareFormat({ records, reports: deps.reports }, feature, signal);
+  // A check must not create the cluster's first seal-wrap key.
+  const trialKey = records.get(SEAL_WRAP_RECORD) === undefined ? random.bytes(32) : undefined;
   const gate = closers.own(
     'gate',
     new Gate({
       records,
       clusterId: identity.clusterId,
       random,
-      sealWrapKey: deps.sealWrapKey,
+      sealWrapKey: (epoch) => trialKey ?? deps.sealWrapKey(epoch),
       prepareKeyRecords: (signal) => allow('keyRecords', signal),
       log: quietLogger,
     }),
@@ -118,6 +121,10 @@ async function openCopied(
       stateAge: () => ({ ageMs: 0, inOutage: false }),
       forward: () => Promise.reject(notRehearsed()),
       allowsManyNamespaces: () => records.get(FEATURES.keyRecords.record) !== undefined,
+      prepareSealWrap: () =>
+        config.seal.slots.some(({ kind }) => kind !== 'shamir')
+          ? Promise.resolve()
+          : Promise.reject(new StrongroomError('seal.slot-unfit', 'The seal has no HSM')),
       namespaceKeys: gate.keyring.namespaceKeys,
     },
     hsms: noHsms,

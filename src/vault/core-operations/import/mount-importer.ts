@@ -1,4 +1,6 @@
-import { fromHex, invalidRequest } from '../../../lib/index.ts';
+import { isSealWrapped } from '../../../barrier/index.ts';
+import { fromHex, hasCode, invalidRequest } from '../../../lib/index.ts';
+import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { addMount, pluginFor } from '../../mounts/add-mount.ts';
 import { mountAt } from '../../mounts/mount-at.ts';
 import { kindOfPath, namedMount, readMount } from '../../mounts/mount-path.ts';
@@ -10,7 +12,7 @@ import { fullPath, read as readNamespace } from '../../namespaces/stored-namespa
 import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { beginHold, heldFor, setLoginsClosed } from '../../records/hold.ts';
-import { type MountRecord, mountRef } from '../../records/mount-record.ts';
+import { type MountRecord, type MountRef, mountRef } from '../../records/mount-record.ts';
 import {
   encodeRecord,
   ROOT_NAMESPACE,
@@ -30,6 +32,8 @@ interface ImportedMount extends Pick<MountRecord, 'typeAlias' | 'inertFlags'> {
   readonly description: string;
   readonly options: Readonly<Record<string, string>>;
   readonly tuning: TuningRequest;
+  /** Whether the operator accepts that the mount only shows the old vault's `seal_wrap`. */
+  readonly staysUnwrapped?: boolean;
   /** For an external plug-in, whose name is `type`: what the old vault has run. */
   readonly external?: { readonly version: string; readonly sha256: string };
 }
@@ -38,7 +42,11 @@ interface ImportedMount extends Pick<MountRecord, 'typeAlias' | 'inertFlags'> {
 const SHARED_TYPES: readonly string[] = ['kv', 'kv1'];
 
 /** Creates mounts on hold. A mount isn't removed with a newer snapshot, because it may have data of its own by now. */
-export function mountImporter(plugins: () => readonly Plugin[]): Importer<ImportedMount> {
+export function mountImporter(deps: {
+  readonly plugins: () => readonly Plugin[];
+  readonly backend: Pick<VaultBackend, 'prepareSealWrap'>;
+}): Importer<ImportedMount> {
+  const { plugins } = deps;
   return {
     isAlwaysStored: true,
     exists(c, path, mount) {
@@ -70,6 +78,9 @@ export function mountImporter(plugins: () => readonly Plugin[]): Importer<Import
           ...named,
           ...where,
           idStart,
+          sealWrap: needsWrap(mount),
+          prepareSealWrap: async () =>
+            await deps.backend.prepareSealWrap?.(c.signal).catch(explainNoHsm),
           pluginVersion: external?.version,
         });
       }
@@ -85,7 +96,9 @@ export function mountImporter(plugins: () => readonly Plugin[]): Importer<Import
         ...(accessorType !== stored.type && { accessorType }),
         ...(external && { plugin: { ...stored.plugin, ...external } }),
         typeAlias: mount.typeAlias,
-        inertFlags: mount.inertFlags,
+        inertFlags: mount.inertFlags?.filter(
+          (name) => name !== 'seal_wrap' || !isSealWrapped(fromHex(stored.uuid)),
+        ),
         description: mount.description,
         tuning: tuned({}, mount.tuning, named.kind, plugin),
       };
@@ -122,11 +135,11 @@ export const namespaceImporter: Importer<{ readonly id: string }> = {
 function defaultInTheWay(
   { storage, namespace }: ImportContext,
   path: string,
-  { type }: ImportedMount,
+  mount: ImportedMount,
 ) {
   const here = mountAt(storage, namespace.uuid, path)?.mount;
-  if (here?.path !== 'secret' || here.type !== 'kv' || (path === here.path && type === here.type))
-    return undefined;
+  if (here?.path !== 'secret' || here.type !== 'kv') return undefined;
+  if (path === here.path && mount.type === here.type && !lacksWrap(here, mount)) return undefined;
   const { description, tuning = {} } = readMount(storage, namespace.uuid, 'secrets', here.path);
   const isTuned = description !== FIRST_DESCRIPTION || Object.values(tuning).flat().some(Boolean);
   return isTuned ? undefined : here;
@@ -161,9 +174,28 @@ function requireFit(
   const here = mountAt(storage, namespace.uuid, path)?.mount;
   if (here === undefined) return { plugin, external, isHere: false };
   const isSame = SHARED_TYPES.includes(here.type) || heldFor(storage, here) === mount.id;
-  if (here.path === path && here.type === plugin.type && isSame)
-    return { plugin, external, isHere: true };
-  throw invalidRequest('another mount is at its path: move or remove that one, and import again');
+  if (here.path !== path || here.type !== plugin.type || !isSame)
+    throw invalidRequest('another mount is at its path: move or remove that one, and import again');
+  if (lacksWrap(here, mount)) throw cannotWrap('the mount here has none: disable that one');
+  return { plugin, external, isHere: true };
+}
+
+function needsWrap({ inertFlags = [], staysUnwrapped = false }: ImportedMount): boolean {
+  return inertFlags.includes('seal_wrap') && !staysUnwrapped;
+}
+
+function lacksWrap(here: MountRef, mount: ImportedMount): boolean {
+  return needsWrap(mount) && !isSealWrapped(here.uuid);
+}
+
+function explainNoHsm(error: unknown): never {
+  throw hasCode(error, 'seal.slot-unfit') ? cannotWrap('this cluster has no HSM: add one') : error;
+}
+
+function cannotWrap(why: string) {
+  return invalidRequest(
+    `it has seal_wrap, but ${why} and import again, or add --without-seal-wrap`,
+  );
 }
 
 /** Finds a mount's external plug-in: the same program under any version, or else the same version. */

@@ -260,6 +260,23 @@ it.runIf(hasPostgres)('rotates and revokes at a database only after the cut-over
   expect(await works(lease.login)).toBe(false);
 });
 
+it('wraps a mount that has seal_wrap, and uses an unwrapped one only on request', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  change(entries, /^core\/mounts\//, (mount) => {
+    mount.seal_wrap = ['apps/', 'transit/'].includes(mount.path);
+  });
+  await to.vault.write('sys/mounts/apps', { type: 'kv-v2' });
+  for (const flags of [['--check'], []])
+    expect((await to.bring(entries, ...flags)).faults).toEqual([
+      expect.stringMatching(/apps: it has seal_wrap.*--without-seal-wrap/),
+    ]);
+  expect((await to.bring(entries, '--without-seal-wrap')).faults).toEqual([]);
+  const mounts = await to.vault.read('sys/mounts');
+  expect(mounts['apps/'].inert_flags).toEqual(['seal_wrap']);
+  expect([mounts['transit/'].seal_wrap, mounts['transit/'].inert_flags]).toEqual([true, undefined]);
+});
+
 it('forgets the leases of a mount on hold when it is disabled, and can import them again', async () => {
   await using to = await startMovingIn();
   const entries = await withDatabaseAt(await freePort());

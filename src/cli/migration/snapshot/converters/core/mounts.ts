@@ -10,7 +10,7 @@ const KV = /^(?:kv|kv-v1|kv-v2|generic)$/;
 const INERT_FLAGS = [
   {
     name: 'seal_wrap',
-    why: 'it is imported without seal wrap, which had no effect in the old vault',
+    why: 'seal_wrap has no effect on a new mount, because of --without-seal-wrap',
   },
   {
     name: 'local',
@@ -36,7 +36,7 @@ export function converterOf(mount: OldMount): Converter {
 }
 
 /** The engines and auth methods of a namespace, and the lifetimes of its token store. */
-export function* mountItems({ mounts }: FoundNamespace): Generator<Item> {
+export function* mountItems({ mounts }: FoundNamespace, staysUnwrapped: boolean): Generator<Item> {
   for (const mount of mounts) {
     const { at, type, entry } = mount;
     const what = at.startsWith('auth/') ? 'auth methods' : 'engines';
@@ -45,14 +45,15 @@ export function* mountItems({ mounts }: FoundNamespace): Generator<Item> {
     if (isBuiltIn(mount)) {
       if (type === 'token' && isTuned) yield mountItem(mount, what);
     } else {
-      yield mountItem(mount, what);
-      for (const { why } of inertFlagsOf(entry))
-        yield { kind: 'left', what: '', path, why, isExpected: true };
+      yield mountItem(mount, what, staysUnwrapped);
+      for (const { name, why } of inertFlagsOf(entry))
+        if (name !== 'seal_wrap' || staysUnwrapped)
+          yield { kind: 'left', what: '', path, why, isExpected: true };
     }
   }
 }
 
-function mountItem(mount: FoundMount, what: string): Item {
+function mountItem(mount: FoundMount, what: string, staysUnwrapped = false): Item {
   const { at, type, accessor, entry } = mount;
   const kv = isVersioned(mount)
     ? { type: 'kv', options: { version: '2' } }
@@ -65,13 +66,14 @@ function mountItem(mount: FoundMount, what: string): Item {
     ...(!isBuiltIn(mount) && converterOf(mount) === externalConverter && externalOf(mount)),
     ...(['generic', 'openldap'].includes(type) && { typeAlias: type }),
     ...(inertFlags.length > 0 && { inertFlags }),
+    ...(staysUnwrapped && inertFlags.includes('seal_wrap') && { staysUnwrapped }),
     description: entry.description,
     tuning: tuningOf(entry),
   };
   return { kind: 'record', what, importer: 'import.mount', name: at, value };
 }
 
-/** The flags that have no effect here. They are still shown, because Terraform would otherwise replace the mount. */
+/** The flags that have no effect here, unless the cluster wraps the mount. They are still shown, because Terraform would otherwise replace the mount. */
 function inertFlagsOf(entry: MountEntry) {
   const flags = { ...entry, ...entry.config };
   return INERT_FLAGS.filter(({ name }) => flags[name] === true);
