@@ -39,7 +39,7 @@ export const exportCommands: CommandTable = {
       '--verify': 'only verify that the other vault has the same data',
       '--overwrite': 'also replace what is different there, including the versions of a secret',
       '--accept-policy <name>': flag.list(
-        'let the holders of this policy gain access through the export; can be repeated',
+        'let the holders of this policy, or of all with "*", gain access through the export; can be repeated',
       ),
     },
     noPolicy,

@@ -220,7 +220,7 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
       expect(await namesIn(target, 'auth/approle/role')).toEqual(['fine', 'taken']);
     });
 
-    it("holds back rights that the target's tokens would gain, and names policies that cover secrets", async () => {
+    it("holds back rights and secrets that the target's tokens would gain", async () => {
       const { source, target, run } = await pair.fresh();
       await mount(source, 'kv');
       for (const name of ['open', 'shut']) await source.write(`kv/${name}`, { a: 1 });
@@ -232,12 +232,12 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
       await putPolicy(target, 'admin', rule('*', 'create', 'update', 'sudo'));
       await putPolicy(target, 'issuer', rule('auth/approle/role/job/secret-id', 'update'));
       await target.write('auth/token/create', { policies: ['wide', 'later', 'admin', 'issuer'] });
-      for (const flag of ['--verify', '--overwrite'])
-        expect((await run(flag)).warnings).toContain(`kv/open: the target's policy "wide"`);
-      expect(await namesIn(target, 'kv')).toEqual(['open', 'shut']);
+      const { faults } = await run('--overwrite --accept-policy admin');
+      expect(faults).toMatch(/kv\/open: it is held back.*"wide"/);
+      expect(await namesIn(target, 'kv')).toEqual(['shut']);
       expect(await namesIn(target, 'auth/approle/role')).toEqual(['web']);
       expect(await namesIn(target, 'sys/policies/acl')).not.toContain('later');
-      expect(await run('--accept-policy issuer --accept-policy later')).toEqual(DONE);
+      expect(await run('--accept-policy *')).toEqual(DONE);
     });
 
     it('exports a folder with a token for it alone, and reports versions that the target drops', async () => {
@@ -248,13 +248,13 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
       const { auth } = await target.ask('POST auth/token/create', { policies: ['team'] });
       const file = join(pair.node.home, 'narrow');
       writeFileSync(file, auth.client_token, { mode: 0o600 });
-      const narrowly = () => run(`--to-token @${file}`, '/kv/team');
+      expect((await run(`--to-token @${file}`, '/kv/team')).faults).toContain(
+        'Cannot check who has access',
+      );
+      const narrowly = () => run(`--to-token @${file} --accept-policy *`, '/kv/team');
       for (const n of [1, 2]) {
         await source.write('kv/data/team/a', { data: { n } });
-        expect(await narrowly()).toEqual({
-          ...DONE,
-          warnings: expect.stringContaining('not checked'),
-        });
+        expect(await narrowly()).toEqual(DONE);
         expect((await target.read('kv/data/team/a')).data).toEqual({ n });
       }
       for (const n of [1, 2, 3]) await source.write('kv/data/team/b', { data: { n } });

@@ -121,7 +121,8 @@ describe('export to-vault', { timeout: 240_000 }, () => {
 
   it("resumes under a limit that it has raised, but leaves the target's own", async () => {
     const path = 'secret/metadata/raised/a';
-    const run = (variables = {}) => source.run(command('secret/raised'), undefined, variables);
+    const run = (variables = {}) =>
+      source.run(command('secret/raised --accept-policy *'), undefined, variables);
     for (const n of [1, 2, 3]) await source.api.write('secret/data/raised/a', { data: { n } });
     await source.api.write(path, { max_versions: 2 });
     const policy = rule('secret/*', 'create', 'read', 'update') + rule('secret/data/*', 'read');
@@ -158,12 +159,15 @@ describe('export to-vault', { timeout: 240_000 }, () => {
     expect((await target.api.send('GET auth/admins/users/bo')).status).toBe(404);
   });
 
-  it('names a policy of the namespace above that covers an arriving secret', async () => {
+  it('holds back a secret that a client of the namespace above could read, until its policy is accepted', async () => {
     await target.api.write('sys/namespaces/tenant');
     await target.tokenFor('landlord', rule('tenant/plain/a/*', 'read'));
     const { out } = await source.run(command('plain --to-namespace tenant'));
-    expect(out).toMatch(/Check in the target:\s+plain\/a\/b: the target's policy "landlord"/);
-    expect((await target.api.in('tenant').ask('LIST plain')).data.keys).toEqual(['a/', 'config']);
+    expect(out).toMatch(/plain\/a\/b: it is held back.*"landlord"/);
+    const names = async () => (await target.api.in('tenant').ask('LIST plain')).data.keys;
+    expect(await names()).toEqual(['config']);
+    await source.run(command('plain --to-namespace tenant --accept-policy landlord'));
+    expect(await names()).toEqual(['a/', 'config']);
   });
 
   it('refuses itself, a wrong token and an address without TLS', async () => {

@@ -68,6 +68,8 @@ export class Access {
   readonly limited = new Set<string>();
   /** Without root tokens and the exporting token. */
   readonly tokens: Token[] = [];
+  /** False if only the policies were read, so anybody may hold each of them. */
+  knowsClients = false;
   readonly #vault: Reader;
 
   /** Creates it empty. */
@@ -89,6 +91,7 @@ export class Access {
 
   /** @param wants selects the auth methods whose roles are read. */
   async read(wants: (at: string) => boolean = () => true): Promise<void> {
+    this.knowsClients = true;
     await this.readMethods();
     for (const method of this.methods.values())
       if (wants(method.at)) await this.#readLogins(method);

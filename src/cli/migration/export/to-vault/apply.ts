@@ -6,7 +6,6 @@ import type { Rules } from './rules.ts';
 /** Writes the steps that the rules allow. After a failure they decide again, so nothing arrives without what it needs. */
 export async function apply(plan: Plan, rules: Rules): Promise<void> {
   rules.decide();
-  rules.reportCovering();
   // New items come first, because a replacement takes effect at once and may rely on them.
   for (const stage of STAGES)
     for (const isNew of [true, false]) {

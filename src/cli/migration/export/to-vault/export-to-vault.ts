@@ -5,7 +5,12 @@
  */
 
 import { requireResponse, type VaultHttp } from '../../../../client/vault-http/index.ts';
-import { invalidRequest, type Payload, StrongroomError } from '../../../../lib/index.ts';
+import {
+  invalidRequest,
+  type Payload,
+  rethrowUnless,
+  StrongroomError,
+} from '../../../../lib/index.ts';
 import { amongMounts } from '../../../../vault/index.ts';
 import { isItemFailure } from '../../item-failure.ts';
 import { quotaCollections } from '../../settings/collections.ts';
@@ -22,7 +27,7 @@ import { different, type Item, MISSING, Plan, text } from './plan.ts';
 import { planMethod, planOwnAccess } from './plan-access.ts';
 import { planEngine } from './plan-engine.ts';
 import { reaches } from './policy-reach.ts';
-import { Rules, whyWithoutFactor } from './rules.ts';
+import { ALL_POLICIES, Rules, whyWithoutFactor } from './rules.ts';
 import { planCollection, type Setting, settingItem } from './settings-items.ts';
 import { Sides } from './sides.ts';
 import { type Reader, Target, unlessRejected } from './target.ts';
@@ -76,7 +81,6 @@ async function exportNamespace(run: Run, plan: Plan, above: Rules | undefined): 
   });
   reportMissingFactors(plan, sides, mounts);
   if (run.isVerifying) {
-    rules.reportCovering();
     for (const step of plan.steps.values())
       plan.leave(step, step.item.obstacle ?? step.difference ?? MISSING);
   } else await apply(plan, rules);
@@ -135,17 +139,25 @@ function hasLogins({ scope }: Run): boolean {
   return scope.mount === '' || scope.mount.startsWith('auth/');
 }
 
-async function readSides(run: Run, { source, target }: Plan): Promise<Sides> {
-  if (!hasLogins(run)) {
-    // An engine gives nobody a right, so the target's policies are needed only for the report.
-    const policies = await targetAccess(run, target).catch(unlessRejected);
-    if (policies === undefined)
-      source.warn(
-        '',
-        "not checked: which of the target's policies cover the export, because the token may not read them",
+/** A token for one engine may not see who holds the target's policies. Then each of them counts as an outsider's. */
+async function readSides(run: Run, plan: Plan): Promise<Sides> {
+  if (hasLogins(run)) return await readBothSides(run, plan);
+  const policies = new Access(plan.target);
+  if (!run.isVerifying && !run.accepted.has(ALL_POLICIES)) {
+    const sides = await readBothSides(run, plan).catch((error: unknown) => {
+      rethrowUnless(error, ['request.invalid']);
+    });
+    if (sides) return sides;
+    await policies
+      .readPolicies()
+      .catch(
+        cannotCheck('target', `. --accept-policy '${ALL_POLICIES}' exports without the check`),
       );
-    return new Sides(new Access(readerOf(source)), policies ?? new Access(target));
   }
+  return new Sides(new Access(readerOf(plan.source)), policies);
+}
+
+async function readBothSides(run: Run, { source, target }: Plan): Promise<Sides> {
   const inTarget = await targetAccess(run, target).catch(cannotCheck('target'));
   const read = async () => {
     const access = new Access(readerOf(source));
@@ -158,8 +170,8 @@ async function readSides(run: Run, { source, target }: Plan): Promise<Sides> {
 
 async function targetAccess(run: Run, target: Target): Promise<Access> {
   const access = new Access(target);
-  await (hasLogins(run) ? access.read() : access.readPolicies());
-  if (hasLogins(run) && !run.isVerifying) await access.readTokens(target, run.exporter);
+  await access.read();
+  if (!run.isVerifying) await access.readTokens(target, run.exporter);
   return access;
 }
 
@@ -171,7 +183,10 @@ async function rulesAbove(
 ): Promise<Rules | undefined> {
   if (inner.namespace === '') return undefined;
   const target = inner.at(inner.namespace.split('/').slice(0, -1).join('/'));
-  const access = await targetAccess(run, target).catch(unlessRejected);
+  const policies = new Access(target);
+  const access =
+    (await targetAccess(run, target).catch(unlessRejected)) ??
+    (await policies.readPolicies().then(() => policies, unlessRejected));
   if (access === undefined) {
     source.warn(
       '',
@@ -226,12 +241,12 @@ function readerOf({ source }: ExportedNamespace): Reader {
   };
 }
 
-function cannotCheck(side: string): (error: unknown) => never {
+function cannotCheck(side: string, next = ''): (error: unknown) => never {
   return (cause) => {
     if (!isItemFailure(cause)) throw cause;
     throw new StrongroomError(
       'request.invalid',
-      `Cannot check who has access to the ${side}, so this namespace is not exported: ${cause.message}`,
+      `Cannot check who has access to the ${side}, so this namespace is not exported: ${cause.message}${next}`,
       { cause },
     );
   };

@@ -7,10 +7,7 @@
  * For the second rule, a login is *complete* if its policies, guards, second factors, entities and groups will be the
  * same on both sides. Only complete logins arrive, and only if they reach none of the target's own contents. Whoever has
  * access to the target in another way than through a complete login of the source is an *outsider*. No right arrives that
- * an outsider would get. Leaving a step never makes another one safe, so the decision is repeated until it is stable.
- *
- * The contents of engines arrive even if a policy of the target covers their paths, because the capabilities of its
- * holders don't change. The report names such policies.
+ * an outsider would get, and no secret, key or role that they could use. Leaving a step never makes another one safe, so the decision is repeated until it is stable.
  */
 import { deniesMoreThanInVault, type FindMount } from '../../../../vault/index.ts';
 import { joined } from '../exported-namespace.ts';
@@ -19,6 +16,8 @@ import { type Content, contentOf } from './own-contents.ts';
 import { type Difference, type Plan, type Reason, type Step, text } from './plan.ts';
 import { isDeny, isReadOnly, reaches } from './policy-reach.ts';
 import type { Sides } from './sides.ts';
+
+export const ALL_POLICIES = '*';
 
 const BUILT_IN = new Set([`${POLICIES}/default`, `${POLICIES}/default-ceiling`]);
 
@@ -60,24 +59,6 @@ export class Rules {
     while (this.#leave((step) => this.#whyWidening(step)));
   }
 
-  /** Names the target's policies that cover planned contents, in this namespace and those above. */
-  reportCovering(): void {
-    const { source, steps } = this.#plan;
-    const contents = [...steps.values()].filter(
-      ({ state, item }) => state === 'planned' && !this.#sides.source.get(item.path),
-    );
-    for (const { level, prefixed } of this.#levels())
-      for (const [name, rules] of level.#sides.target.rules) {
-        const covered = contents.find(({ item }) => reaches(rules, prefixed(item.usedAt ?? [])));
-        const where = level === this ? '' : ` in the namespace "${level.#plan.target.namespace}/"`;
-        if (covered !== undefined)
-          source.warn(
-            covered.item.path,
-            `the target's policy "${name}"${where} covers it, and may cover more of the export`,
-          );
-      }
-  }
-
   /** Checks a step against what the target has just before the write. */
   whyOutdated({ item, difference }: Step, current: Difference | undefined): Reason | undefined {
     if (current?.kind !== 'different' || difference?.kind === 'different' || item.isBuiltIn)
@@ -106,7 +87,7 @@ export class Rules {
     const entry = this.#sides.source.get(path);
     const reason =
       this.#lacking(needs) ??
-      (entry && this.#whyGaining(entry)) ??
+      (entry ? this.#whyGaining(entry) : this.#whyCovered(usedAt)) ??
       (entry?.kind === 'login' ? this.#whyExposed(path, usedAt) : undefined);
     return reason && { ...reason, why: `it is held back, because ${reason.why}` };
   }
@@ -228,6 +209,20 @@ export class Rules {
     );
   }
 
+  /** Checks that no outsider can use a secret, key or role of an engine. */
+  #whyCovered(usedAt: readonly string[]): Reason | undefined {
+    return first(this.#levels(), ({ level, prefixed }) =>
+      first(level.#outsiders().byPolicy, ([name, outsider]) =>
+        reaches(level.#sides.target.rules.get(name) ?? [], prefixed(usedAt))
+          ? this.#unlessAccepted(
+              name,
+              `${outsider} of the target could use it with the policy "${name}"`,
+            )
+          : undefined,
+      ),
+    );
+  }
+
   /** This namespace and those above, with a function that returns paths as their policies name them. */
   *#levels(
     inner: string = this.#plan.target.namespace,
@@ -253,6 +248,8 @@ export class Rules {
       const sides = this.#sides;
       const { target } = sides;
       const found: Outsiders = { byKey: new Map(), byPolicy: new Map() };
+      if (!target.knowsClients)
+        for (const name of target.rules.keys()) found.byPolicy.set(name, 'a client');
       const note = (who: string, policies: readonly string[], keys: readonly string[]) => {
         for (const key of keys) found.byKey.set(key, who);
         const inherited = keys.flatMap((key) => target.get(key)?.policies ?? []);
@@ -354,7 +351,8 @@ export class Rules {
   }
 
   #unlessAccepted(policy: string, why: string): Reason | undefined {
-    if (this.#input.accepted.has(policy)) return undefined;
+    if (this.#input.accepted.has(policy) || this.#input.accepted.has(ALL_POLICIES))
+      return undefined;
     return { why, next: `--accept-policy ${policy} allows that` };
   }
 
