@@ -113,7 +113,7 @@ it.runIf(hasAll && hasHashicorpVault)(
     expect(replacementsIn(await terraform.planImport(importId))).toEqual(REPLACED_AFTER_IMPORT);
     await vault.kill();
     const imported = await node.run(
-      ['import', 'snapshot', snapshot, '--shares', '-'],
+      ['import', 'snapshot', snapshot, '--shares', '-', '--without-seal-wrap'],
       vault.shares.join('\n'),
     );
     expect(imported.status, `${imported.out}${imported.err}`).toBe(0);

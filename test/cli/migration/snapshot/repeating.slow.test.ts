@@ -1,15 +1,20 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
+import { TestCluster } from '../../../harness/cluster.ts';
+import { strongroom } from '../../../harness/command.ts';
 import { freePort } from '../../../harness/free-port.ts';
 import { hasPostgres, startPostgres } from '../../../harness/servers/postgres.ts';
 import {
   type Entries,
   fixtureFile,
   kvEntries,
+  ONLY_SHARE,
+  packed,
   proto,
   realEntries,
+  snapshotFiles,
 } from '../../../harness/written-snapshot.ts';
 import { change, type MovingIn, startMovingIn } from './moving-in.ts';
 
@@ -260,21 +265,42 @@ it.runIf(hasPostgres)('rotates and revokes at a database only after the cut-over
   expect(await works(lease.login)).toBe(false);
 });
 
-it('wraps a mount that has seal_wrap, and uses an unwrapped one only on request', async () => {
-  await using to = await startMovingIn();
-  const entries = await realEntries();
-  change(entries, /^core\/mounts\//, (mount) => {
-    mount.seal_wrap = ['apps/', 'transit/'].includes(mount.path);
-  });
-  await to.vault.write('sys/mounts/apps', { type: 'kv-v2' });
-  for (const flags of [['--check'], []])
-    expect((await to.bring(entries, ...flags)).faults).toEqual([
-      expect.stringMatching(/apps: it has seal_wrap.*--without-seal-wrap/),
+describe('a mount with seal_wrap', () => {
+  async function withSealWrap(): Promise<Entries> {
+    const entries = await realEntries();
+    change(entries, /^core\/mounts\//, (mount) => {
+      mount.seal_wrap = ['apps/', 'transit/'].includes(mount.path);
+    });
+    return entries;
+  }
+
+  it('is wrapped', async () => {
+    await using cluster = await TestCluster.start({ voters: 1 });
+    const [file, shares] = [join(cluster.folder, 'old.snap'), join(cluster.folder, 'shares')];
+    writeFileSync(file, packed(await snapshotFiles(await withSealWrap())));
+    writeFileSync(shares, ONLY_SHARE, { mode: 0o600 });
+    const words = ['import', 'snapshot', file, '--shares', `@${shares}`];
+    for (const flags of [['--check'], []])
+      expect(await strongroom(cluster, [...words, ...flags])).toMatchObject({ status: 0 });
+    const { mounts } = await (await cluster.client()).call('namespace.listMounts', {});
+    expect(mounts.filter(({ sealWrap }) => sealWrap)).toMatchObject([
+      { path: 'apps', inertFlags: [] },
+      { path: 'transit', inertFlags: [] },
     ]);
-  expect((await to.bring(entries, '--without-seal-wrap')).faults).toEqual([]);
-  const mounts = await to.vault.read('sys/mounts');
-  expect(mounts['apps/'].inert_flags).toEqual(['seal_wrap']);
-  expect([mounts['transit/'].seal_wrap, mounts['transit/'].inert_flags]).toEqual([true, undefined]);
+  });
+
+  it('that cannot be wrapped is imported only on request', async () => {
+    await using to = await startMovingIn();
+    const entries = await withSealWrap();
+    await to.vault.write('sys/mounts/apps', { type: 'kv-v2' });
+    for (const flags of [['--check'], []])
+      expect((await to.bring(entries, ...flags)).faults).toEqual([
+        expect.stringMatching(/apps: it has seal_wrap, but the mount here has none/),
+        expect.stringMatching(/transit: .*no HSM.*--without-seal-wrap/),
+      ]);
+    expect((await to.bring(entries, '--without-seal-wrap')).faults).toEqual([]);
+    expect((await to.vault.read('sys/mounts'))['transit/'].inert_flags).toEqual(['seal_wrap']);
+  });
 });
 
 it('forgets the leases of a mount on hold when it is disabled, and can import them again', async () => {
