@@ -144,7 +144,7 @@ const deliberate: readonly (Pattern & { readonly why: string })[] = [
   { line: /rewrap|pki\/tidy/, at: /^request_id$/, theirs: /^""$/, why: 'every response has one' },
   {
     at: /^warnings$/,
-    ours: /does not exist|already existed|without effect|were reset/,
+    ours: /does not exist|already existed|without effect/,
     why: 'it warns of a likely mistake',
   },
   {

@@ -1,8 +1,8 @@
 import { packageFolder, programFile, readProgramFile } from './program-files.ts';
 
-/** The version of Vault whose HTTP API and command line this program supports. Tools check it for features. */
+/** The version of Vault whose command line and plug-in protocol this program supports. */
 export const VAULT_SPOKEN = '1.17.0';
-/** The version that new clusters report. Terraform's provider silently omits fields for an earlier one. */
+/** The version that clusters report. Terraform's provider silently omits fields for an earlier one. */
 export const VAULT_CURRENT = '2.0.3';
 
 /**
@@ -12,9 +12,8 @@ export const VAULT_CURRENT = '2.0.3';
  * Terraform's provider sends the fields of Vault Enterprise if the metadata contains "ent". It comes last, because
  * programs recognise us by "+strongroom", and others ask for a licence if they find "+ent".
  */
-export function vaultVersion(version = '', reported = VAULT_SPOKEN): string {
-  const edition = reported === VAULT_SPOKEN ? '' : '-ent';
-  return `${reported}+strongroom-${version.replace(/[.+]/g, '-')}${edition}`;
+export function vaultVersion(version = ''): string {
+  return `${VAULT_CURRENT}+strongroom-${version.replace(/[.+]/g, '-')}-ent`;
 }
 
 /**

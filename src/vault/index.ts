@@ -124,7 +124,6 @@ export {
   IGNORED_PARAMETERS,
   REPLICATED_SECRET_IDS,
   UNFINISHED_UPGRADE,
-  UNPROTECTED,
   UNTESTED_PASSWORD,
 } from './plugin/advice.ts';
 export type {
@@ -281,6 +280,7 @@ export {
 export { NamedRecords } from './plugin/settings/named-records.ts';
 export { withSpellings } from './plugin/settings/policy-spellings.ts';
 export type { NameForm } from './plugin/settings/record-options.ts';
+export type { Setting } from './plugin/settings/setting.ts';
 export {
   steeringFields,
   weakeningFields,
@@ -342,7 +342,6 @@ export { type NamespaceRef, tenantOf } from './records/namespace-record.ts';
 export type { TrustedIssuer } from './records/oauth-profile.ts';
 export { isProtected } from './records/protection.ts';
 export { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemKind } from './records/record-areas.ts';
-export { copiedVersion, REPORTED_VERSION_RECORD } from './records/reported-version.ts';
 export { storedFolders } from './records/stored-folders.ts';
 export { cappedTtlMs } from './records/tenant-profile.ts';
 export type { TokenRecord } from './records/token-record.ts';

@@ -15,7 +15,6 @@ import type { GuardedAction, Permit } from './plugin/operations/guarded-action.t
 import type { UsedRule } from './policy-store/rule-uses.ts';
 import { storeUses } from './policy-store/stored-uses.ts';
 import { ROOT_NAMESPACE } from './records/record-areas.ts';
-import { copiedVersion, reportedVersion } from './records/reported-version.ts';
 import type { AuditedCall } from './request/audit-records/auditor.ts';
 import { auditWithoutCaller, authoriseStream, type StreamEnd } from './request/authorise-stream.ts';
 import { permitForRestore } from './request/consented.ts';
@@ -152,9 +151,6 @@ export function runningVault<Features extends VaultFeatures>(
     appendAudit: (record) => deps.auditor.append(record),
     cors: () => unlessUnreadable(() => features.browsers.cors()),
     pageHeaders: () => unlessUnreadable(() => features.browsers.pageHeaders()),
-    reportedVersion: () =>
-      unlessUnreadable(() => records.read(reportedVersion.kind, ''))?.version ??
-      unlessUnreadable(() => copiedVersion(core.backend.store)),
     allowanceOf: (signal) => quotas.allowanceOf(signal),
     hasRateQuotas: () =>
       core.tenants.requests.inUse?.rates === true ||

@@ -78,10 +78,6 @@ export class FakeVault implements Vault {
     return undefined;
   }
 
-  reportedVersion(): undefined {
-    return undefined;
-  }
-
   pageHeaders(): undefined {
     return undefined;
   }

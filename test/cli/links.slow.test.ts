@@ -54,7 +54,7 @@ describe('leaked', { timeout: 120_000 }, () => {
 
 it('"vault kv rollback" warns that it turns a link into a copy', { timeout: 120_000 }, async () => {
   await link('wiki');
-  await s.http('POST secret/data/wiki/api', { data: { port: 1 } });
+  await s.http('POST secret/data/wiki/api', { data: { port: 1 }, links: { password: '' } });
   const variables = { VAULT_ADDR: `http://${s.address}`, VAULT_TOKEN: rootToken };
   const { status, err } = await s.run('vault kv rollback -version=1 secret/wiki/api', variables);
   expect([status, err]).toEqual([0, expect.stringContaining('No longer linked: "password"')]);

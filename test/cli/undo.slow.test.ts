@@ -85,6 +85,14 @@ it('an overwritten secret goes back only with --yes, and only once', async () =>
   expect(await get('db')).toBe('right');
 });
 
+it('the undo of a write ends the link that it has made', async () => {
+  for (const path of ['db', 'app']) await put(path, path);
+  await v.call('kv.allowLink', { ...at('db'), to: ['app'] });
+  await v.call('kv.put', { ...at('app'), data: utf8Bytes('{}'), links: { value: 'db#value' } });
+  expect(await undo('apps/app --yes')).toEqual(['undone apps/app']);
+  expect(await get('app')).toBe('app');
+});
+
 it.each(['app', 'keys/app'])(
   'no backup replaces the KV 1 value at %s unless it is named',
   async (path) => {

@@ -86,7 +86,7 @@ describe.skipIf(chromiumPath === undefined)('links in the console', { timeout },
     expect(await links()).toEqual({ server: 'shop/db#host' });
     await press('Roll back version 1');
     await press('Roll back');
-    await page.getByText('No longer linked: "host"').waitFor();
+    await page.getByText('Still linked, although this write omits them: "server"').waitFor();
     await check('warning');
     await press('Dismiss');
     await vault.call('kv.rollback', { ...at('shop/api'), version: 3, cas: 4 });

@@ -137,12 +137,9 @@ describe.runIf(canRun)('the page of settings', { timeout }, () => {
     });
   });
 
-  it('asks before a protected password goes to another host', async () => {
-    await fixture.tls.ask('POST sys/config/protection', { enabled: true });
+  it('lets an administrator move a connection without its password', async () => {
     await root.open('/ui/settings/auth/ldap/config?do=edit');
     await fill('URL', 'ldaps://127.0.0.2');
-    await press('Save');
-    await front().getByLabel('I trust this server').check();
     await press('Save');
     await see('Configuration was saved');
     expect(await read('auth/ldap/config')).toMatchObject({ url: 'ldaps://127.0.0.2' });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
 import { identityOf } from '../../scripts/build-identity.mjs';
-import { programVersion, VAULT_SPOKEN, vaultVersion } from '../../src/lib/index.ts';
+import { programVersion, vaultVersion } from '../../src/lib/index.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const folders: string[] = [];
@@ -50,5 +50,5 @@ test("a built program's version includes the identity of its build, and one run 
 });
 
 test('the version that clients of Vault read has three parts between its dots', () => {
-  expect(vaultVersion('0.1.0+5d41402abc4b')).toBe(`${VAULT_SPOKEN}+strongroom-0-1-0-5d41402abc4b`);
+  expect(vaultVersion('0.1.0+5d41402abc4b')).toBe('2.0.3+strongroom-0-1-0-5d41402abc4b-ent');
 });

@@ -72,10 +72,12 @@ describe.runIf(hasAll)('Terraform on a new cluster', () => {
     expect(await terraform.plan()).toEqual([]);
   });
 
-  it('changes resources in place', async () => {
+  it('changes resources in place, removes restrictions, and moves a host after rotate-root', async () => {
+    await node.vault.write('database/rotate-root/shop', {});
     terraform.ttl = 7200;
     expect(await terraform.apply()).toMatch(/ 0 added, \d\d changed, 0 destroyed/);
     expect(await terraform.plan()).toEqual([]);
+    expect((await node.vault.read('ssh/roles/ops')).default_critical_options).toEqual({});
   });
 
   it('imports resources', async () => {

@@ -28,7 +28,6 @@ test.runIf(hasTerraform)(
       return open.map(({ result, path }) => `${result} ${path}`).sort();
     }
     const password = 'a long password';
-    await send('sys/deleted/config', { waiting_time: '168h' });
     await send('sys/policies/acl/all', { policy: ALL });
     await send('sys/auth/userpass', { type: 'userpass' });
     await send('auth/userpass/users/deploy', { password, token_policies: 'all' });

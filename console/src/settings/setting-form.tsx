@@ -1,7 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { SettingList, SettingPage, Values } from '../../../src/formats/setting-pages/index.ts';
 import { addressOf, go, setUnsaved } from '../components/address.ts';
-import { CheckField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
 import { Notice } from '../components/notice.tsx';
 import { CallError } from '../components/post.ts';
@@ -38,8 +37,6 @@ export function SettingForm(props: {
     else go(addressOf('settings', address), 'instead');
   };
   const catchUp = async (error: unknown) => {
-    if (error instanceof CallError && error.code === 'config.credential-needed')
-      setChanges({ reuseCredentials: false, ...changes });
     if (!stored || !(error instanceof CallError) || !error.code.endsWith('check-and-set-mismatch'))
       throw error;
     const now = await readSetting(stored.address);
@@ -90,13 +87,6 @@ export function SettingForm(props: {
           </p>
           <ValueList fields={changedByOthers} values={base.values} />
         </Notice>
-      )}
-      {'reuseCredentials' in changes && (
-        <CheckField
-          label="I trust this server with the stored credentials"
-          isChecked={changes['reuseCredentials'] === true}
-          onValue={(reuseCredentials) => setChanges({ ...changes, reuseCredentials })}
-        />
       )}
       {outcome && (
         <Results

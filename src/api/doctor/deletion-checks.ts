@@ -3,26 +3,7 @@ import type { Check } from './check.ts';
 
 const NAMED_MAX = 20;
 
-const waitingTimeCheck: Check = {
-  id: 'deletions-wait',
-  fromDay: 0,
-  isOfCluster: true,
-  isAdvice: true,
-  subject: 'the waiting time of deletions',
-  about: 'Deleted engines, auth methods, namespaces and keys can be undeleted',
-  problem: 'Deletions are final',
-  why: 'One wrong command destroys keys, and with them the data that they have encrypted',
-  applies: async (facts) => (await facts.query('deleted.getConfig', {})).waitingTimeMs === 0,
-  look: () =>
-    Promise.resolve([
-      {
-        found: 'Deleted engines, auth methods, namespaces and keys do not wait',
-        mend: 'finish any upgrade, and run: strongroom deleted waiting-time --set 7d',
-      },
-    ]),
-};
-
-const overdueCheck: Check = {
+export const overdueCheck: Check = {
   id: 'purges-overdue',
   fromDay: 0,
   isOfCluster: true,
@@ -45,5 +26,3 @@ const overdueCheck: Check = {
     return items.length > NAMED_MAX ? [...troubles, rest] : troubles;
   },
 };
-
-export const deletionChecks: readonly Check[] = [waitingTimeCheck, overdueCheck];

@@ -7,14 +7,13 @@ import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
 import { compromiseCheck } from './compromise-check.ts';
 import { dualControlCheck, sharesCheck } from './custodian-checks.ts';
-import { deletionChecks } from './deletion-checks.ts';
+import { overdueCheck } from './deletion-checks.ts';
 import { earlierMeaningsCheck } from './earlier-meanings-check.ts';
 import { Facts } from './facts.ts';
 import { importedWrapCheck } from './imported-wrap-check.ts';
 import { kmipCheck, kmipPortsCheck } from './kmip-check.ts';
 import { RECONNECT, waitingNodes, whyUnchecked } from './member-advice.ts';
 import { pluginCheck } from './plugin-check.ts';
-import { protectionCheck } from './protection-check.ts';
 import { recordsCheck } from './records-check.ts';
 import { regionChecks } from './region-checks.ts';
 import { renewalsCheck } from './renewals-check.ts';
@@ -23,7 +22,6 @@ import { AFTER_MANUAL_SEAL } from './seal-advice.ts';
 import type { Source } from './source.ts';
 import { storageChecks } from './storage-checks.ts';
 import { upgradeCheck } from './upgrade-check.ts';
-import { vaultVersionCheck } from './vault-version-check.ts';
 
 export const checks: readonly Check[] = [
   ...clusterChecks,
@@ -33,8 +31,7 @@ export const checks: readonly Check[] = [
   dualControlCheck,
   recordsCheck,
   ...storageChecks,
-  ...deletionChecks,
-  protectionCheck,
+  overdueCheck,
   ...restoreChecks,
   alertCheck,
   renewalsCheck,
@@ -43,7 +40,6 @@ export const checks: readonly Check[] = [
   kmipPortsCheck,
   pluginCheck,
   upgradeCheck,
-  vaultVersionCheck,
   importedWrapCheck,
   apiCertificateCheck,
   ...accessChecks,

@@ -118,12 +118,7 @@ export class HttpDispatcher implements HttpResponder {
 
   constructor(deps: HttpDeps) {
     const { vault, clock } = deps.runner.parts;
-    const routes = allRoutes(
-      vault.operations,
-      deps.facts,
-      () => clock.wallMs(),
-      () => vault.reportedVersion(),
-    );
+    const routes = allRoutes(vault.operations, deps.facts, () => clock.wallMs());
     this.#deps = deps;
     this.#streamed = deps.streamRoutes
       .filter(({ verb }) => verb === 'write')

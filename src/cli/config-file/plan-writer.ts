@@ -97,7 +97,7 @@ export class PlanWriter {
       if (code === 'config.credential-needed')
         return {
           result: 'failed',
-          reason: `${message}. A file cannot set that: refer to the current credential, and add --send-credentials ${change.key}`,
+          reason: `${message}. To include it, refer to it in the file, and add --send-credentials ${change.key}`,
         };
       return { result: code === 'seal.consent-needed' ? 'waiting' : 'failed', reason: message };
     }

@@ -114,7 +114,11 @@ export async function undoSecret(c: Undoing, secret: SecretPath, notes: Notes): 
     return await take(cli, way, async () => {
       if (isDeleted(target) && (await undelete()).passedOver.length > 0)
         throw invalidRequest(`Cannot undelete version ${version}: its data is gone`);
-      return version === cas ? {} : await cli.call('kv.rollback', { ...secret, version, cas });
+      // A link that the undone changes have made is part of the mistake.
+      const links = current?.writtenAs ? { replaceLinks: true } : {};
+      return version === cas
+        ? {}
+        : await cli.call('kv.rollback', { ...secret, version, cas, ...links });
     });
   }
   report.add(cli, path, await wayBack(current.version).catch(failure), last);

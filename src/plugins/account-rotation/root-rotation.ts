@@ -12,7 +12,6 @@ import {
   revision,
   type StorageTransaction,
   type StorageView,
-  UNPROTECTED,
 } from '../../vault/index.ts';
 import type { PasswordServer } from './account-server.ts';
 import { type AccountUse, accountInRestore } from './in-restore.ts';
@@ -115,10 +114,10 @@ export function rootRotation(options: RootRotationOptions): {
           const { result: root } = await c.transact((storage) =>
             options.requested({ ...at, storage }, name),
           );
-          const checked = await c.transact((storage) => checkSharing(storage, root));
+          await c.transact((storage) => checkSharing(storage, root));
           await rotator.rotate(asDuty(c, c.mount), rotationOf(at, root));
           root.disconnect();
-          return checked.result.length === 0 ? {} : { warnings: checked.result };
+          return {};
         },
       },
     }),
@@ -145,20 +144,17 @@ export function rootRotation(options: RootRotationOptions): {
 
 /**
  * Somebody who knew the previous password may have added a configuration that sends the next one to their own server.
- * @returns warnings
  * @throws StrongroomError `config.credential-needed`
  */
-function checkSharing(storage: StorageView, { sharing }: RootLogin): readonly string[] {
-  return sharing.flatMap((other) => {
+function checkSharing(storage: StorageView, { sharing }: RootLogin): void {
+  for (const other of isProtected(storage) ? sharing : []) {
     const exposure = other.exposure(storage);
-    if (exposure === undefined || other.path === undefined) return [];
-    const reason = `${other.path} has the same login, and sends its password ${exposure}`;
-    if (!isProtected(storage)) return `${UNPROTECTED}: ${reason}`;
+    if (exposure === undefined || other.path === undefined) continue;
     throw new StrongroomError(
       'config.credential-needed',
-      `Cannot rotate the password: ${reason}. Give both the same servers and TLS settings, or separate accounts`,
+      `Cannot rotate the password: ${other.path} has the same login, and sends its password ${exposure}. Give both the same servers and TLS settings, or separate accounts`,
     );
-  });
+  }
 }
 
 /** Each configuration is checked again, because it may have changed during the rotation. */

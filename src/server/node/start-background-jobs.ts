@@ -1,7 +1,7 @@
-import { hex, invalidRequest, utf8Bytes } from '../../lib/index.ts';
+import { hex, invalidRequest } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { RaftNode } from '../../raft/index.ts';
-import { copiedVersion, REPORTED_VERSION_RECORD, watchForNode } from '../../vault/index.ts';
+import { watchForNode } from '../../vault/index.ts';
 import { auditSeed, HeadSigner } from '../audit/heads/head-signer.ts';
 import { HeadWatch } from '../audit/heads/head-watch.ts';
 import { startBackups } from '../backups/start-backups.ts';
@@ -64,7 +64,6 @@ export async function startBackgroundJobs(service: Service): Promise<void> {
   own(countLag(service, keyring, deliveries, features.due));
   own(watchOwnRemoval(service));
   for (const job of keyJobs(service)) own(new BackgroundJob(service, job));
-  own(copyReportedVersion(service));
   own(noteFormatsInUse(service));
   own(exchangeRecoveryNotices(service, keyring));
   own(refreshContacts(service, service.contacts));
@@ -125,21 +124,6 @@ function followOrchestrator(service: Service, raft: RaftNode, file: string) {
     },
     file,
   );
-}
-
-function copyReportedVersion(service: Service) {
-  const { participation, vault, records, store, log } = service;
-  return new BackgroundJob(service, {
-    name: 'reported-version',
-    everyMs: 10_000,
-    async run(signal) {
-      const version = participation.isLeader() ? vault.reportedVersion() : undefined;
-      if (version === undefined || version === copiedVersion(store)) return;
-      const copy = new Map([[REPORTED_VERSION_RECORD, utf8Bytes(version)]]);
-      if (await records.update(copy, signal))
-        log.info({ reported: version }, 'Sealed nodes now report this version of Vault');
-    },
-  });
 }
 
 function watchAuditHeads({ records, identity: { clusterId }, log, metrics }: Service) {

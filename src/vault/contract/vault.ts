@@ -149,8 +149,6 @@ export interface Vault {
   cors(): { readonly origins: readonly string[]; readonly headers: readonly string[] } | undefined;
   /** Additional headers for web pages outside the API. */
   pageHeaders(): Readonly<Record<string, string>> | undefined;
-  /** The version of Vault that the cluster reports; undefined if none is set. */
-  reportedVersion(): string | undefined;
   /** What a rate quota has left for the client of this request; undefined unless responses should say so. */
   allowanceOf(
     signal: Cancellation,

@@ -1,6 +1,11 @@
-import { invalidRequest } from '../../lib/index.ts';
+import { exactDurationText, invalidRequest } from '../../lib/index.ts';
 import { quotedNames } from '../consents/words.ts';
-import { WAITING_MS_DEFAULT, WAITING_MS_MAX, waitingSetting } from '../going-back/waiting-time.ts';
+import {
+  WAITING_MS_DEFAULT,
+  WAITING_MS_MAX,
+  waitingSetting,
+  waitingTimeMs,
+} from '../going-back/waiting-time.ts';
 import { kindOfPath } from '../mounts/mount-path.ts';
 import { systemMount } from '../mounts/record-kinds.ts';
 import { namespacesWithin } from '../namespaces/namespaces-within.ts';
@@ -13,6 +18,7 @@ import {
   type WriteContext,
 } from '../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
+import type { GuardedAction } from '../plugin/operations/guarded-action.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { steeringFields } from '../plugin/settings/setting-fields.ts';
 import { type DeletedItem, itemArea, itemPath } from '../records/deleted-item.ts';
@@ -21,6 +27,7 @@ import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemKind } from '../records/record-areas.ts';
 import { allows } from '../storage/data-formats.ts';
 import { pathSegments } from '../storage/paths.ts';
+import type { StorageView } from '../storage/storage.ts';
 import { CallerRights } from '../tokens/caller-rights.ts';
 import { deletedKeyRule } from './carried-keys.ts';
 import type { DeletedDeps } from './deleted-deps.ts';
@@ -269,7 +276,8 @@ function purge(deps: DeletedDeps): Operation {
       kind: 'procedure',
       async handle(c, request) {
         const found = await findAll(c, request.items);
-        const noted = { caller: c.caller, nowMs: c.nowMs, mount: systemMount(c.namespace.uuid) };
+        const { caller, nowMs, earlierReleases } = c;
+        const noted = { caller, nowMs, earlierReleases, mount: systemMount(c.namespace.uuid) };
         await c.transact(
           (storage) => {
             for (const item of found) {
@@ -291,7 +299,7 @@ function purge(deps: DeletedDeps): Operation {
 
 function config(deps: DeletedDeps): readonly Operation[] {
   const pathTemplate = 'sys/deleted/config';
-  const waitingTimeMs = {
+  const time = {
     type: 'uint64',
     about: 'How long deletions wait; 0: they are final',
   } as const;
@@ -304,7 +312,7 @@ function config(deps: DeletedDeps): readonly Operation[] {
       request: {},
       response: {
         revision,
-        waitingTimeMs,
+        waitingTimeMs: time,
       },
       run: {
         kind: 'read',
@@ -319,8 +327,9 @@ function config(deps: DeletedDeps): readonly Operation[] {
       needsSudo: () => true,
       rootNamespaceOnly: true,
       setting: { defaults: { waitingTimeMs: WAITING_MS_DEFAULT } },
-      request: { waitingTimeMs: { ...waitingTimeMs, max: WAITING_MS_MAX, optional: true } },
-      response: { revision, waitingTimeMs, warnings },
+      request: { waitingTimeMs: { ...time, max: WAITING_MS_MAX, optional: true } },
+      response: { revision, waitingTimeMs: time, warnings },
+      consent: ({ storage }, request) => shortening(storage, request.waitingTimeMs),
       run: {
         kind: 'write',
         handle(c, { waitingTimeMs: waitingMs }) {
@@ -338,7 +347,7 @@ function config(deps: DeletedDeps): readonly Operation[] {
     }),
     defineOperation({
       name: 'deleted.resetConfig',
-      summary: 'Lets later deletions wait for seven days, as in a new cluster',
+      summary: 'Lets later deletions wait for seven days, which is the default',
       pathTemplate,
       capability: 'delete',
       needsSudo: () => true,
@@ -362,7 +371,23 @@ function setWaitingTime({ storage, earlierReleases }: WriteContext, waitingMs: n
     throw invalidRequest(
       'Cannot set the waiting time: earlier releases do not know deleted items. Run "strongroom operator finish-upgrade" first',
     );
+  if (shortening(storage, waitingMs)) storage.declare('protection');
   waitingSetting.put(storage, { waitingMs });
+}
+
+/** Undefined unless the time gets shorter, and less than the default. Under dual control, 0 means the default. */
+function shortening(storage: StorageView, waitingMs = 0): GuardedAction | undefined {
+  if (waitingMs === 0 || waitingMs >= Math.min(WAITING_MS_DEFAULT, waitingTimeMs(storage, true)))
+    return undefined;
+  return {
+    effects: ['protection'],
+    terms: {
+      grant: `Deleted items without keys are destroyed after ${exactDurationText(waitingMs)}, in all namespaces.`,
+      lifetime: 'This lasts until an administrator sets a longer time.',
+    },
+    consequence: 'There is less time to notice a wrong deletion, and to undo it.',
+    reachesNextRun: true,
+  };
 }
 
 function described({ deletedItems }: DeletedDeps, namespace: NamespaceRef, item: DeletedItem) {

@@ -8,6 +8,7 @@ import type { WriteContext } from '../plugin/operations/contexts.ts';
 import { MountRecords } from '../plugin/records/mount-records.ts';
 import { type Author, authorOf } from '../records/author.ts';
 import { mountedKind } from '../records/lease-record.ts';
+import { allows } from '../storage/data-formats.ts';
 
 export interface DeletionNote {
   /** Versions are `deleted` or `destroyed`, a whole secret is `erased`, and a key is `purged`. */
@@ -22,13 +23,14 @@ const notes = new MountRecords<DeletionNote>(mountedKind.settingHistory);
 
 /** @param version the newest of the deleted versions, so that the deletion of another doesn't replace this note. */
 export function noteDeletion(
-  c: Pick<WriteContext, 'storage' | 'mount' | 'nowMs'> & Partial<Pick<WriteContext, 'caller'>>,
+  c: Pick<WriteContext, 'storage' | 'mount' | 'nowMs' | 'caller' | 'earlierReleases'>,
   path: string,
   action: DeletionNote['action'],
   version = 0,
 ): void {
+  if (!allows(c.earlierReleases.allowedFormat, 'deletedItems')) return;
   const waitingMs = waitingTimeMs(c.storage, false);
-  if (waitingMs === 0 || c.caller === undefined || c.storage.isDiskFull?.()) return;
+  if (waitingMs === 0 || c.storage.isDiskFull?.()) return;
   const note = { action, path, writtenAtMs: c.nowMs, author: authorOf(c.caller) };
   const name = `${action}.${version}.${hash('sha256', path, 'base64url')}`;
   notes.write(c, [name], note, c.nowMs + waitingMs);

@@ -7,14 +7,13 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 export const WAITING_MS_DEFAULT = 7 * 86_400_000;
 export const WAITING_MS_MAX = 365 * 86_400_000;
 
-/** Absent in a cluster of an earlier release, until an operator sets it. */
 export const waitingSetting = new Setting<{ readonly waitingMs: number }>('deletion-wait');
 
 /** How long a deletion waits in data format 6; 0: not at all. Under dual control, it always waits. */
 export function waitingTimeMs(storage: Pick<StorageView, 'get'>, isDualControlOn: boolean): number {
   const setting = unlessDamaged(() => waitingSetting.read(storage));
-  if (setting === DAMAGED) return WAITING_MS_DEFAULT;
-  return setting?.waitingMs || (isDualControlOn ? WAITING_MS_DEFAULT : 0);
+  if (setting === undefined || setting === DAMAGED) return WAITING_MS_DEFAULT;
+  return setting.waitingMs || (isDualControlOn ? WAITING_MS_DEFAULT : 0);
 }
 
 /** For purged keys that a restore brings back. They wait even if deletions are final, because no restore may lose a key. */
@@ -27,8 +26,7 @@ export async function retainDeletedItems(
   replaced: StorageView,
   staged: StorageTransaction,
 ): Promise<void> {
-  const setting = unlessDamaged(() => waitingSetting.read(replaced));
-  if (setting !== undefined && setting !== DAMAGED) waitingSetting.put(staged, setting);
+  waitingSetting.put(staged, { waitingMs: waitingTimeMs(replaced, false) });
   staged.deleteBelow(itemArea(ROOT_NAMESPACE), ['state']);
   for await (const id of deletedIds(replaced, ROOT_NAMESPACE, 'state')) {
     const item = unlessDamaged(() => readItem(replaced, ROOT_NAMESPACE, { type: 'state', id }));

@@ -11,6 +11,3 @@ export const REPLICATED_SECRET_IDS =
 
 /** Begins the warning for what an earlier release would ignore. It is only advice, because this release obeys it. */
 export const UNFINISHED_UPGRADE = 'The upgrade is not finished';
-
-/** Begins the warning for a write that the protection would have changed or refused. Its status stays as it was. */
-export const UNPROTECTED = 'sys/config/protection is off';

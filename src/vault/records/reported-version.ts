@@ -1,16 +1,4 @@
-import { utf8Text } from '../../lib/index.ts';
-import type { Store } from '../../store/index.ts';
-import { systemKey } from '../storage/system-record.ts';
 import { Setting } from './setting.ts';
 
-/** The version of Vault that the cluster reports. Absent in a cluster of an earlier release, until an operator sets it. */
+/** Only release 0.4.0 reads this record, and reports Vault 1.17 without it. */
 export const reportedVersion = new Setting<{ readonly version: string }>('vault-version');
-
-/** A plain copy for sealed nodes. The leader writes it, and nothing else depends on it. */
-export const REPORTED_VERSION_RECORD = 'content/vault-version';
-
-export function copiedVersion(store: Store): string | undefined {
-  using view = store.view();
-  const copy = view.get(systemKey(REPORTED_VERSION_RECORD));
-  return copy && utf8Text(copy.value);
-}

@@ -13,7 +13,6 @@ import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
 import type { AclSource } from '../policy-store/acl-source.ts';
 import type { DeletionKeeper } from '../records/deleted-item.ts';
 import type { EgressSource } from '../records/egress.ts';
-import { isProtected } from '../records/protection.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { Tenants } from '../tenants/tenants.ts';
@@ -49,20 +48,12 @@ export interface RequestDeps extends RecordsDeliveries {
 export type RunRequest = (request: VaultRequest, payload: Payload) => Promise<Payload>;
 
 export async function forwardToLeader(
-  { backend, storage }: RequestDeps,
+  { backend }: RequestDeps,
   request: VaultRequest,
 ): Promise<Payload> {
   if (request.undeleted !== undefined)
     throw new StrongroomError('raft.not-leader', 'Cannot undelete: the leader has changed, retry');
   // The request may run here again, if this node becomes the leader.
   const plain = request.admitted === undefined ? request : { ...request, admitted: undefined };
-  return (await backend.forward(forAnyRelease(storage, plain))).payload;
-}
-
-/** The HTTP API adds `resetFields` by itself, which a leader of release 0.3.0 would refuse. Only the protection needs it. */
-function forAnyRelease(storage: RequestDeps['storage'], request: VaultRequest): VaultRequest {
-  if (request.payload['resetFields'] === undefined) return request;
-  using view = storage.view();
-  if (isProtected(view)) return request;
-  return { ...request, payload: { ...request.payload, resetFields: undefined } };
+  return (await backend.forward(plain)).payload;
 }

@@ -1,28 +1,25 @@
 /** Decides whether a write may expose a stored credential or drop a restriction (docs/guides/operations/protection.md). */
-import { isDeepStrictEqual } from 'node:util';
 import { type Payload, StrongroomError } from '../../lib/index.ts';
 import { fieldName, isEmpty } from '../core-operations/settings/recorded-values.ts';
 import { isSameSecret } from '../identity/same-secret.ts';
-import { UNPROTECTED } from '../plugin/advice.ts';
 import type { ReadContext } from '../plugin/operations/contexts.ts';
 import { exposureOf } from '../plugin/settings/credentials.ts';
 import { isBound } from '../plugin/settings/setting-fields.ts';
 import { requestOf, type SettingKind } from '../plugin/settings/setting-kinds.ts';
 import { isProtected } from '../records/protection.ts';
+import { isOfTerraform } from '../records/terraform-run.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
+import { policyQuestion } from './authorise.ts';
 import type { AllowedRequest } from './resolved-request.ts';
 
 /** Protects the setting of one request. */
 export class SettingProtection {
   readonly kind: SettingKind;
+  readonly #request: AllowedRequest;
   readonly #sent: Payload;
-  /** The restrictions that the request does not name, although it replaces the whole setting. */
-  readonly #omitted: readonly string[];
-  readonly #warnings = new Set<string>();
   #isOn = false;
   #hasAccounts = false;
   #held: object | undefined;
-  #values: Payload | undefined;
   #refusal: StrongroomError | undefined;
 
   /** Returns undefined if the request can weaken nothing. */
@@ -32,23 +29,23 @@ export class SettingProtection {
     return kind && new SettingProtection(kind, request);
   }
 
-  private constructor(kind: SettingKind, { operation, payload }: AllowedRequest) {
+  private constructor(kind: SettingKind, request: AllowedRequest) {
     this.kind = kind;
-    this.#sent = payload;
-    const { restrictions = [] } = operation.setting ?? {};
-    this.#omitted = restrictions.filter((name) => !isNamed(kind, payload, name));
+    this.#request = request;
+    this.#sent = request.payload;
   }
 
   /** Begins an attempt. @returns the request for the handler, with the restrictions that stay. */
   async admit(c: ReadContext, values: Payload | undefined): Promise<Payload> {
     this.#isOn = isProtected(c.storage);
     await this.refresh(c);
-    this.#values = values;
     this.#refusal = undefined;
-    this.#warnings.clear();
     if (!this.#isOn || values === undefined) return this.#sent;
     const current = requestOf(this.kind, values);
-    const retained = this.#omitted.map((name): [string, unknown] => [name, current[name]]);
+    const retained = this.#retained(current).map((name): [string, unknown] => [
+      name,
+      current[name],
+    ]);
     return { ...this.#sent, ...Object.fromEntries(retained) };
   }
 
@@ -62,7 +59,7 @@ export class SettingProtection {
   /** See `ProcedureContext.admitCredentials`. Each secret that the request does not contain counts as a stored one. */
   admitCredentials(wanted: object | undefined, source = this.#held): void {
     const { credentials } = this.kind.declared;
-    if (!credentials || !wanted || this.#sent['reuseCredentials'] === true) return;
+    if (!this.#isOn || !credentials || !wanted) return;
     // Accounts outlive the deletion of their connection, whose server is then unknown.
     const isSuccessor = this.#held === undefined && this.#hasAccounts;
     const exposure = isSuccessor
@@ -73,37 +70,50 @@ export class SettingProtection {
       (name) => !isProvided(this.#sent[name], Reflect.get(wanted, name)),
     );
     if (this.#hasAccounts) stored.push('passwords of managed accounts');
-    if (stored.length === 0) return;
-    const effect = `the stored ${this.#namesOf(stored)} ${exposure}`;
-    if (!this.#isOn) {
-      this.#warnings.add(`${UNPROTECTED}: this write sends ${effect}`);
-      return;
-    }
+    if (stored.length === 0 || this.#mayReuse()) return;
+    const names = stored.map((name) => fieldName(this.kind, name)).join(' and ');
     this.#refusal = new StrongroomError(
       'config.credential-needed',
-      `Cannot write the setting: it would send ${effect}. Include the current value in the request. If only the vault knows it, set reuse_credentials=true, which needs sudo`,
+      `Cannot write the setting: it would send the stored ${names} ${exposure}. Include the current value in the request. If only the vault knows it, the write needs sudo on this path`,
     );
     throw this.#refusal;
   }
 
   /** Checks a transaction before its commit. @throws StrongroomError `config.credential-needed` */
-  check(c: ReadContext, values: Payload | undefined): void {
+  check(c: ReadContext): void {
     // A procedure may have taken the refusal for a failed login, and would then discard the password that works.
     if (this.#refusal !== undefined) throw this.#refusal;
     this.admitCredentials(this.#heldIn(c));
-    const before = this.#values;
-    if (this.#isOn || before === undefined || values === undefined) return;
-    const reset = this.#omitted.filter(
-      (name) => !isEmpty(before[name]) && !isDeepStrictEqual(before[name], values[name]),
-    );
-    if (reset.length > 0)
-      this.#warnings.add(`${UNPROTECTED}: this write has reset ${this.#namesOf(reset)}`);
   }
 
-  withWarnings(response: Payload): Payload {
-    if (this.#warnings.size === 0) return response;
-    const others: unknown[] = Array.isArray(response['warnings']) ? response['warnings'] : [];
-    return { ...response, warnings: [...others, ...this.#warnings] };
+  /** The restrictions that the request does not name, although it replaces the whole setting. */
+  #retained(current: Payload): readonly string[] {
+    const { operation, caller } = this.#request;
+    const { restrictions = [], omittedByTerraform = [], lapsing } = operation.setting ?? {};
+    const isTerraform = caller !== undefined && isOfTerraform(caller.record);
+    const reset = [
+      ...(isTerraform ? omittedByTerraform : []),
+      ...(lapsing?.(current, this.#sent) ?? []),
+    ];
+    return restrictions.filter(
+      (name) => !reset.includes(name) && !isNamed(this.kind, this.#sent, name),
+    );
+  }
+
+  /** A request without `reuseCredentials` gets it if the caller's policies would allow that, which takes `sudo`. */
+  #mayReuse(): boolean {
+    const { caller, request } = this.#request;
+    const { reuseCredentials } = this.#sent;
+    if (reuseCredentials !== undefined || caller === undefined) return reuseCredentials === true;
+    const question = policyQuestion({
+      ...this.#request,
+      caller,
+      request: { ...this.#sent, reuseCredentials: true },
+      askedPath: request.askedPath,
+      wrapMs: request.wrapMs,
+      approved: request.approved,
+    });
+    return caller.acl.isRoot || [true, false].some((exists) => caller.acl.allows(question(exists)));
   }
 
   /** A handler cannot take a credential from a damaged record either. */
@@ -120,10 +130,6 @@ export class SettingProtection {
       'barrier.tampered',
       'Cannot write the setting: it cannot be decrypted, so its restrictions would be lost. Restore it from a backup, or delete it first',
     );
-  }
-
-  #namesOf(fields: readonly string[]): string {
-    return fields.map((name) => fieldName(this.kind, name)).join(' and ');
   }
 }
 

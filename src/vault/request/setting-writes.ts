@@ -78,8 +78,7 @@ export class SettingWrite {
     handle: (request: Payload) => Payload | Promise<Payload>,
   ): Promise<Payload> {
     const request = await this.admit(c);
-    const response = await this.transact(c, () => handle(request));
-    return this.protection?.withWarnings(response) ?? response;
+    return await this.transact(c, () => handle(request));
   }
 
   /**
@@ -118,7 +117,7 @@ export class SettingWrite {
     const result = await work();
     for (const { kind, before } of states) {
       const after = await this.#stateOf(c, kind, isPayload(result) ? result : undefined);
-      if (kind === this.protection?.kind) this.protection.check(c, after?.values);
+      if (kind === this.protection?.kind) this.protection.check(c);
       // A rename, or a deletion by id, leaves the old path.
       const isSame = before && after && pathOf(before.setting) === pathOf(after.setting);
       if (before && !isSame)

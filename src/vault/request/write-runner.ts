@@ -351,7 +351,7 @@ export class WriteRunner {
       payload = await setting.admit(new HandlerContext(this.#deps, resolved, storage));
     }
     const response = await run.handle(context, payload);
-    return withRevision(setting?.protection?.withWarnings(response) ?? response, revision);
+    return withRevision(response, revision);
   }
 
   /** Checks the policies again, because the target may have been created or removed since the first check. */

@@ -114,6 +114,8 @@ export type Effect =
   | 'switch'
   | 'restore'
   | 'plug-in'
+  /** Switches the protection of settings off, or shortens the waiting time of deletions. */
+  | 'protection'
   | `slot:${string}`
   | `namespace-key:${string}`
   /** Destroys deleted keys. */

@@ -226,14 +226,11 @@ it("a test does not send a destination's protected token to a server of another 
     projectId: 'a/b',
     accessToken: CREDENTIAL,
   });
-  const { enabled } = await call('config.getProtection', {});
-  await call('config.putProtection', { enabled: true });
   const request = { ...destination, caCert: servers.certificate };
   expect(await http.vault.codeOf('sync.testDestination', request)).toBe('config.credential-needed');
   expect(await http.vault.codeOf('sync.testDestination', { ...request, accessToken: 'new' })).toBe(
     'request.invalid',
   );
-  await call('config.putProtection', { enabled });
 });
 
 it("a plug-in's variables survive an edit, and go to no other program", async () => {

@@ -140,7 +140,6 @@ describe('an attempt to unseal a node', () => {
     const routes = sealRoutes(
       () => aLeader,
       () => 0,
-      () => undefined,
     );
     const status = routes.find(({ template }) => template === 'sys/seal-status');
     const nonce = async (given: number) => {
@@ -179,7 +178,6 @@ it.each([
   const routes = sealRoutes(
     () => ({ ...aLeader, isLeader: false, leaderAddress: undefined }),
     () => 0,
-    () => undefined,
   );
   const invoke = (() => Promise.resolve({ initialized: true, refusal })) as RouteCall['invoke'];
   const health = routes.find(({ template }) => template === 'sys/health');

@@ -25,14 +25,6 @@ it('a second SSH CA is refused, and the first one stays', async () => {
   expect((await http.ask('GET /v1/ssh/config/ca')).json.data).toEqual(first.data);
 });
 
-it('replacing a PKI role warns about exactly the settings that were lost', async () => {
-  const role = { client_flag: false, allowed_domains: 'a.example', ttl: '1h' };
-  for (const key_type of ['rsa', 'rsa', 'ec'])
-    expect((await post('pki/roles/web', { ...role, key_type })).json.warnings).toBeNull();
-  const { json } = await post('pki/roles/web', { key_type: 'ec', ttl: '2h' });
-  expect(json.warnings).toEqual([expect.stringContaining(': allowed_domains, client_flag. ')]);
-});
-
 it("an issuer without a key has an empty CRL, except for requests like those of Vault's health check", async () => {
   const root = await post('pki/root/generate/internal', { common_name: 'Root', key_type: 'ec' });
   await post('sys/mounts/below', { type: 'pki' });

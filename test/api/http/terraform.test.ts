@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { vaultVersion } from '../../../src/lib/index.ts';
 import { plugins } from '../../../src/server/plugins.ts';
 import { type HttpVault, startHttpVault, warningOf } from './http-vault.ts';
 
@@ -213,20 +212,16 @@ describe('cluster settings that Terraform manages', () => {
 });
 
 describe('the reported version', () => {
-  it.each([
-    ['1.17.0', /^1\.17\.0\+strongroom-(?!.*ent)/, 'kv'],
-    ['2.0.3', /^2\.0\.3\+strongroom-[^.]*-ent$/, 'generic'],
-  ])('can be %s', async (version, text, type) => {
-    await put('sys/config/vault-version', { version });
-    expect(vaultVersion('0.4.0+5d41', http.vault.vault.reportedVersion())).toMatch(text);
-    await put(`sys/mounts/as-${type}`, { type: 'generic' });
-    expect((await shown(`sys/mounts/as-${type}`)).type).toBe(type);
+  it('is 2.0.3, and cannot be any other', async () => {
+    expect(await shown('sys/config/vault-version')).toEqual({ version: '2.0.3' });
+    await put('sys/config/vault-version', { version: '2.0.3' });
+    const older = await http.ask('PUT /v1/sys/config/vault-version', { version: '1.17.0' });
+    expect(older.status).toBe(400);
   });
 
-  it('cannot be any other', async () => {
-    expect((await http.ask('PUT /v1/sys/config/vault-version', { version: '9.0.0' })).status).toBe(
-      400,
-    );
+  it('has mounts of the type "generic"', async () => {
+    await put('sys/mounts/as-generic', { type: 'generic' });
+    expect((await shown('sys/mounts/as-generic')).type).toBe('generic');
   });
 });
 
@@ -263,15 +258,11 @@ it('a deletion that needs approval fails for Terraform, which would take status 
   const child = await http.vault.call('token.create', run, { token: auth.client_token });
   const remove = (token: string) =>
     http.ask('DELETE /v1/sys/policies/acl/guarded', undefined, { 'x-vault-token': token });
-  await put('sys/config/vault-version', { version: '1.17.0' });
-  expect((await remove(child.token)).status).toBe(200);
-  await put('sys/config/vault-version', { version: '2.0.3' });
   expect((await remove(child.token)).json.errors[0]).toContain('Terraform would report');
   expect((await remove(auth.client_token)).status).toBe(200);
 });
 
 it("an AppRole shows the capitals in Terraform's policies, and grants them in lower case", async () => {
-  await put('sys/config/vault-version', { version: '2.0.3' });
   await put('sys/auth/spelled', { type: 'approle' });
   const run = { displayName: 'terraform', renewable: false, explicitMaxTtlMs: 1_200_000 };
   const { token } = await http.vault.call('token.create', run);
@@ -311,7 +302,6 @@ it.each([
     { organization: 'shop', organization_id: 1, base_url: 'https://127.0.0.1:1' },
   ],
 ])("the method %s shows the capitals in Terraform's policies", async (type, name, fields) => {
-  await put('sys/config/vault-version', { version: '2.0.3' });
   await put(`sys/auth/spelled-${type}`, { type });
   const run = { displayName: 'terraform', renewable: false, explicitMaxTtlMs: 1_200_000 };
   const { token } = await http.vault.call('token.create', run);

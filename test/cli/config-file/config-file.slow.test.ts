@@ -320,7 +320,6 @@ it('an address by reference is compared and shown without its password, or is no
   expect(await apply(file, ' --send-credentials db/config/shop', at(1))).toContain(
     'Applied 1 of 1',
   );
-  await v.call('config.putProtection', { enabled: true });
   expect(await apply(file, '', at(2))).toContain('Applied 1 of 1');
 });
 
@@ -338,15 +337,17 @@ it('the path and query of a hook or canary are compared, but neither printed nor
   expect(created + changed + out).not.toContain('hunter2');
 });
 
-it('with protection, a host changes only with its credential, and the plan shows both', async () => {
-  await v.call('config.putProtection', { enabled: true });
+it('without sudo, a host changes only with its credential, and the plan shows both', async () => {
   const at = (
     port: number,
   ) => `${connection(`connection_url: "postgresql://127.0.0.1:${port}/shop", username: root, password: env:PW`)}
 sys/auth/ldap: { type: ldap }
 auth/ldap/config: { url: "ldap://127.0.0.1:${port}", binddn: cn=a, userdn: dc=a, bindpass: env:PW }`;
-  const options = { env: { PW: 'hunter2' } };
-  await apply(at(1), '', options);
+  const env = { PW: 'hunter2' };
+  await apply(at(1), '', { env });
+  const token = await v.tokenWith(`path "*" { capabilities = ${ALL.replace(', "sudo"', '')} }
+path "sys/*" { capabilities = ${ALL} }`);
+  const options = { env, as: { token } };
   const { out } = await config(v, 'apply --yes', at(2), options);
   expect(out).toMatch(/failed: db.*--send-credentials db\/config\/shop\nApplied 1 of 2/);
   await apply(at(2), ' --send-credentials db/config/shop', options);
@@ -357,14 +358,16 @@ auth/ldap/config: { url: "ldap://127.0.0.1:${port}", binddn: cn=a, userdn: dc=a,
   expect(err).toMatch(/line 2: reuse_credentials .* a file cannot have it/);
 });
 
-it('with protection, a restriction that leaves the file is removed', async () => {
-  await v.call('config.putProtection', { enabled: true });
+it('a restriction that leaves the file is removed', async () => {
+  const ca = 'key_type: ca, allow_user_certificates: true';
   await apply(`sys/mounts/pki: { type: pki }
 pki/roles/web: { allowed_ip_sans_cidr: [127.0.0.0/8], not_after_bound: forbid }
+sys/mounts/ssh: { type: ssh }
+ssh/roles/ops: { ${ca}, max_ttl: 1h, default_critical_options: { force-command: backup } }
 sys/quotas/rate-limit/a: { rate: 1000, address: 127.0.0.2 }`);
-  const file = 'pki/roles/web: {}\nsys/quotas/rate-limit/a: { rate: 1000 }';
-  expect(await apply(file)).toContain('Applied 2 of 2');
-  expect((await config(v, 'export')).out).not.toMatch(/127|forbid/);
+  const file = `pki/roles/web: {}\nssh/roles/ops: { ${ca} }\nsys/quotas/rate-limit/a: { rate: 1000 }`;
+  expect(await apply(file)).toContain('Applied 3 of 3');
+  expect((await config(v, 'export')).out).not.toMatch(/127|forbid|backup|max_ttl/);
 });
 
 it('--create-missing creates a secret only where there is none', async () => {

@@ -94,7 +94,6 @@ pki/config/acme: {}
 kmip/config: {}`;
   const undone = await config(source, 'apply --yes', whole, { env });
   expect(undone).toMatchObject({ status: 0, out: expect.stringMatching(/Applied \d{3} of/) });
-  await source.call('config.putProtection', { enabled: false });
   expect((await config(source, 'export')).out).toBe(file);
 
   const pruned = await config(source, 'apply --yes --prune', '{}');

@@ -56,8 +56,8 @@ function systemSamples(name: SampleName, servers: SampleServers): Samples {
     'namespace.mount': { type: 'kv' },
     'namespace.enableAuth': { type: 'userpass' },
     'token.putRole': {},
-    'config.putProtection': { enabled: false },
-    'config.putVaultVersion': { version: '1.17.0' },
+    'config.putProtection': { enabled: true },
+    'config.putVaultVersion': { version: '2.0.3' },
     'seal.putRotationSchedule': { intervalMs: 48 * HOUR_MS },
     'cluster.putAutopilot': { maxTrailingLogs: 500 },
     'cluster.putRateQuota': after(

@@ -6,9 +6,8 @@ import { lastingMemberCases, memberCases } from './member-cases.ts';
 import { nodeCases } from './node-cases.ts';
 import { lastingSealCases, sealCases } from './seal-cases.ts';
 import { smallCases as ofOneNode } from './small-cases.ts';
-import { versionCase } from './version-case.ts';
 
-export const smallCases = [...ofOneNode, versionCase, importedWrapCase];
+export const smallCases = [...ofOneNode, importedWrapCase];
 
 const undone = [...sealCases, ...memberCases, ...backupCases, ...nodeCases, ...accessCases];
 

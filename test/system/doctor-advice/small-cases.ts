@@ -112,10 +112,9 @@ export const smallCases: readonly Case<SmallCluster>[] = [
   {
     // Dual control refuses a dev slot and a threshold of 1, and turning it off breaks the chain of ceremonies.
     name: 'the seal of a trial grows into one with an HSM and dual control',
-    checks: ['hsm', 'restart', 'shares', 'dual-control', 'protection'],
+    checks: ['hsm', 'restart', 'shares', 'dual-control'],
     async play(c, mend) {
       await c.start();
-      await mend('protection', /only get a warning/, (advice) => advice.run());
       const addHsm = /^add a pkcs11 slot to the configuration of each node \(SIGHUP/;
       await mend('hsm', /stored next to the data/, async (advice) => {
         await c.configureHsm('first');
@@ -251,7 +250,7 @@ export const smallCases: readonly Case<SmallCluster>[] = [
   {
     // This release cannot store these roles and policies, and a new cluster has no upgrade to finish.
     name: 'an upgraded cluster has roles and policies of an earlier release',
-    checks: ['earlier-meanings', 'upgrade', 'deletions-wait'],
+    checks: ['earlier-meanings', 'upgrade'],
     async play(c, mend) {
       await c.start({ program: programIn(await buildRelease(RELEASE_BEFORE_020)) });
       const rule = { capabilities: ['create', 'update'], required_parameters: ['data'] };
@@ -271,11 +270,7 @@ export const smallCases: readonly Case<SmallCluster>[] = [
         writeFileSync(join(c.local.folder, 'marked.json'), JSON.stringify(marked));
         await advice.run({ FILE: 'marked.json' }, { typed: 'yes\n' });
       });
-      await mend('deletions-wait', /do not wait/, async (advice) => {
-        advice.says(/^finish any upgrade/);
-        await mend('upgrade', /has data format/, (ofUpgrade) => ofUpgrade.run());
-        await advice.run();
-      });
+      await mend('upgrade', /has data format/, (advice) => advice.run());
     },
   },
   {

@@ -52,6 +52,20 @@ resource "vault_ssh_secret_backend_ca" "hosts" {
   key_type             = "ed25519"
 }
 
+# The change removes restrictions, and moves a connection.
+locals {
+  is_first = var.ttl == 3600
+}
+
+resource "vault_ssh_secret_backend_role" "once" {
+  backend           = vault_mount.all["ssh"].path
+  name              = "once"
+  key_type          = "otp"
+  default_user      = "ops"
+  cidr_list         = "127.0.0.0/8"
+  exclude_cidr_list = local.is_first ? ["127.0.0.2/32"] : null
+}
+
 resource "vault_ssh_secret_backend_role" "ops" {
   backend                 = vault_mount.all["ssh"].path
   name                    = "ops"
@@ -59,6 +73,16 @@ resource "vault_ssh_secret_backend_role" "ops" {
   allow_user_certificates = true
   allowed_users           = "ops"
   ttl                     = var.ttl
+
+  default_critical_options = local.is_first ? { force-command = "backup" } : null
+  allowed_critical_options = local.is_first ? "verify-required" : null
+  dynamic "allowed_user_key_config" {
+    for_each = local.is_first ? ["rsa"] : []
+    content {
+      type    = allowed_user_key_config.value
+      lengths = [4096]
+    }
+  }
 }
 
 resource "vault_database_secret_backend_connection" "shop" {
@@ -66,7 +90,7 @@ resource "vault_database_secret_backend_connection" "shop" {
   name          = "shop"
   allowed_roles = ["*"]
   postgresql {
-    connection_url          = var.servers.postgres.url
+    connection_url          = replace(var.servers.postgres.url, "127.0.0.1", local.is_first ? "127.0.0.1" : "localhost")
     username                = var.servers.postgres.username
     password                = var.servers.postgres.password
     max_connection_lifetime = var.ttl
@@ -235,6 +259,18 @@ resource "vault_pki_secret_backend_role" "web" {
   key_type            = "ec"
   key_bits            = 256
   ttl                 = var.ttl
+}
+
+resource "vault_pki_secret_backend_role" "signing" {
+  backend            = vault_pki_secret_backend_root_cert.root.backend
+  name               = "signing"
+  max_ttl            = local.is_first ? 3600 : 0
+  allow_ip_sans      = local.is_first ? false : null
+  server_flag        = false
+  client_flag        = false
+  ext_key_usage      = local.is_first ? ["CodeSigning"] : null
+  ext_key_usage_oids = local.is_first ? ["1.2.3.4"] : null
+  cn_validations     = local.is_first ? ["hostname"] : null
 }
 
 resource "vault_pki_secret_backend_cert" "web" {

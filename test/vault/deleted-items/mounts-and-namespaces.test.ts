@@ -2,9 +2,11 @@ import { expect, it } from 'vitest';
 import { sealedRange } from '../../../src/barrier/index.ts';
 import { fromHex, utf8Bytes } from '../../../src/lib/index.ts';
 import { plugins } from '../../../src/server/plugins.ts';
+import { waitingSetting } from '../../../src/vault/going-back/waiting-time.ts';
 import { type Custodians, KEYRING_RECORD, ROOT_NAMESPACE } from '../../../src/vault/index.ts';
 import { storageOf } from '../../../src/vault/storage/storage-of.ts';
 import { RESTORED_RECORD, systemKey } from '../../../src/vault/storage/system-record.ts';
+import { changeStored } from '../../harness/change-stored.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 import { afterJobs, allow, DAY_MS, DENIED, pluginsOf, waitingPaths } from './deleted-fixture.ts';
 
@@ -196,4 +198,16 @@ it('under dual control, keys wait whatever the setting is, and only consent purg
   expect(await waitingPaths(v)).toEqual(['transit']);
   expect((await v.call('deleted.listOverdue')).items).toMatchObject([{ id }]);
   expect(await v.codeOf('deleted.purge', { items: [id] })).toBe('seal.consent-needed');
+  expect(await v.codeOf('deleted.putConfig', { waitingTimeMs: DAY_MS })).toBe(
+    'seal.consent-needed',
+  );
+  expect(await v.codeOf('deleted.putConfig', { waitingTimeMs: 30 * DAY_MS })).toBe('ok');
+});
+
+it('deletions wait seven days in a cluster that has never stored a waiting time', async () => {
+  await using v = await startVault();
+  await changeStored(v, (storage) => waitingSetting.delete(storage));
+  await v.call('namespace.unmount', { path: 'secret' });
+  expect(await waitingPaths(v)).toEqual(['secret']);
+  expect(await v.call('deleted.getConfig')).toMatchObject({ waitingTimeMs: 7 * DAY_MS });
 });

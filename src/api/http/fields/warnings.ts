@@ -3,7 +3,6 @@ import {
   isAboutAbsentPolicy,
   REPLICATED_SECRET_IDS,
   UNFINISHED_UPGRADE,
-  UNPROTECTED,
   UNTESTED_PASSWORD,
 } from '../../../vault/index.ts';
 import type { HttpCall } from '../http-call.ts';
@@ -45,7 +44,6 @@ export function onlyWarnings(
         text.startsWith(UNTESTED_PASSWORD) ||
         text.startsWith(IGNORED_PARAMETERS) ||
         text.startsWith(UNFINISHED_UPGRADE) ||
-        text.startsWith(UNPROTECTED) ||
         text === REPLICATED_SECRET_IDS ||
         isAboutAbsentPolicy(text),
     );

@@ -19,7 +19,7 @@ import { mfaRoutes } from './mfa.ts';
 import { mountRoutes } from './mounts.ts';
 import { plainSecretRoutes } from './plain-secrets.ts';
 import { providerRoutes } from './provider.ts';
-import { type NodeFacts, type ReportedVersion, sealRoutes } from './seal.ts';
+import { type NodeFacts, sealRoutes } from './seal.ts';
 import { syncRoutes } from './secret-sync.ts';
 import { sysRoutes } from './sys.ts';
 import { tokenRoutes } from './tokens.ts';
@@ -34,7 +34,6 @@ export function allRoutes(
   operations: ReadonlyMap<string, OperationFace>,
   facts: () => NodeFacts,
   wallMs: () => number,
-  reported: ReportedVersion = () => undefined,
 ): readonly Route[] {
   const format = responseFormatters(operations);
   const routes = [
@@ -42,9 +41,9 @@ export function allRoutes(
     ...tokenRoutes(readerOfRequests(operations)),
     ...leaseRoutes,
     ...toolsRoutes,
-    ...sealRoutes(facts, wallMs, reported),
+    ...sealRoutes(facts, wallMs),
     ...haRoutes(facts),
-    ...mountRoutes(reported),
+    ...mountRoutes,
     ...sysRoutes(wallMs, format),
     ...wrappingRoutes,
     ...controlGroupRoutes,
@@ -56,7 +55,7 @@ export function allRoutes(
     ...activityRoutes,
     ...mfaRoutes,
     ...issuerCrlRoutes,
-    ...declaredRoutes(operations.values()).map((one) => withoutUnsetKeyFields(one, reported)),
+    ...declaredRoutes(operations.values()).map(withoutUnsetKeyFields),
     ...kvPathHints,
     ...externalMountRoutes,
   ];

@@ -1,4 +1,4 @@
-import { hasCode, invalidRequest, StrongroomError, VAULT_CURRENT } from '../../../lib/index.ts';
+import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import type { HandlerResponseOf, http, RequestOf } from '../../../lib/wire/index.ts';
 import { TOKEN_LIFE_MAX_MS } from '../../../vault/index.ts';
 import type { Fields } from '../fields/fields.ts';
@@ -9,7 +9,6 @@ import { seconds } from '../fields/vault-time.ts';
 import { onlyWarnings } from '../fields/warnings.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 import { vaultTypeOf } from './mount-type.ts';
-import type { ReportedVersion } from './seal.ts';
 
 /** The list settings of a mount: Vault's field names, and ours. */
 const LISTS = {
@@ -82,9 +81,9 @@ const methods: MountKind = {
   own: { 'token/': ownMount('token', 'token based credentials') },
 };
 
-export const mountRoutes = (reported: ReportedVersion): readonly Route[] => [
-  ...routesOf(engines, reported),
-  ...routesOf(methods, reported),
+export const mountRoutes: readonly Route[] = [
+  ...routesOf(engines),
+  ...routesOf(methods),
   route('write', 'sys/remount', async (c) => {
     const [from, to] = [c.fields.text('from') ?? '', c.fields.text('to') ?? ''];
     const { id } = await c.invoke('namespace.remount', { from, to }).catch((error: unknown) => {
@@ -105,7 +104,7 @@ export const mountRoutes = (reported: ReportedVersion): readonly Route[] => [
   }),
 ];
 
-function routesOf(kind: MountKind, reported: ReportedVersion): readonly Route[] {
+function routesOf(kind: MountKind): readonly Route[] {
   const { base, own } = kind;
   return [
     route('read', base, async (c) => {
@@ -118,7 +117,7 @@ function routesOf(kind: MountKind, reported: ReportedVersion): readonly Route[] 
     }),
     route('read', `${base}/{path}`, (c) => read(c, kind, kind.get, asDeclared)),
     route('read', `${base}/{path}/tune`, (c) => read(c, kind, kind.tuning, tuningOf)),
-    route('write', `${base}/{path}`, (c) => enable(c, kind, reported)),
+    route('write', `${base}/{path}`, (c) => enable(c, kind)),
     route('write', `${base}/{path}/tune`, (c) => tune(c, kind)),
     route('delete', `${base}/{path}`, async (c) => {
       const path = c.path['path'] ?? '';
@@ -134,18 +133,13 @@ function routesOf(kind: MountKind, reported: ReportedVersion): readonly Route[] 
   ];
 }
 
-async function enable(
-  c: RouteCall,
-  kind: MountKind,
-  reported: ReportedVersion,
-): Promise<Reply | undefined> {
+async function enable(c: RouteCall, kind: MountKind): Promise<Reply | undefined> {
   const { path } = c.path;
   refuseOthers(FIXED, c.fields);
   const type = requestedType(c.fields);
   if (type === '') throw invalidRequest('backend type must be specified as a string');
   const wanted = newMount(c.fields, type);
-  // Clusters of earlier releases go on showing such a mount as "kv".
-  const alias = type === 'generic' && reported() === VAULT_CURRENT && { type };
+  const alias = type === 'generic' && { type };
   const made = await c
     .invoke(kind.enable, { path, ...wanted, ...alias, cas: c.fields.count('cas') })
     .catch((error: unknown) => {

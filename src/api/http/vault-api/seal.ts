@@ -17,9 +17,6 @@ import { sharesJson } from './shares.ts';
 
 type SealStatus = HandlerResponseOf<'seal.status'>;
 
-/** Returns the version of Vault that the cluster reports, if one is set and this node can read it. */
-export type ReportedVersion = () => string | undefined;
-
 /** Public facts about a node and its cluster. */
 export interface NodeFacts {
   readonly isLeader: boolean;
@@ -51,14 +48,10 @@ export interface ClientAddresses {
 }
 
 /** Routes that initialise and unseal a node, and report whether it is sealed, serving and leading. */
-export function sealRoutes(
-  facts: () => NodeFacts,
-  wallMs: () => number,
-  reported: ReportedVersion,
-): readonly Route[] {
+export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readonly Route[] {
   const attempt = new Attempt();
   const statusOf = (status: SealStatus) => ({
-    ...statusJson(status, reported),
+    ...statusJson(status),
     nonce: attempt.nonce(status),
   });
   return [
@@ -70,7 +63,7 @@ export function sealRoutes(
       bare: statusOf(await sealStatus(c)),
     })),
     route('write', 'sys/unseal', async (c) => ({ bare: statusOf(await unsealed(c)) })),
-    route('read', 'sys/health', (c) => health(c, facts(), wallMs(), reported)),
+    route('read', 'sys/health', (c) => health(c, facts(), wallMs())),
     route('read', 'sys/leader', async () => ({ bare: leaderOf(facts()) })),
     route('read', 'sys/seal-backend-status', slotHealth),
     // Vault's replication links separate clusters. Read replicas are members of this one.
@@ -155,10 +148,7 @@ async function unsealed(c: RouteCall): Promise<SealStatus> {
   throw new StrongroomError('seal.share-invalid', "'key' is not a share in hex or base64");
 }
 
-function statusJson(
-  status: SealStatus,
-  reported: ReportedVersion,
-): JsonOf<Omit<http.SealStatus, 'nonce'>> {
+function statusJson(status: SealStatus): JsonOf<Omit<http.SealStatus, 'nonce'>> {
   const isUnsealed = status.sealed !== true;
   return {
     type: status.sealType,
@@ -167,7 +157,7 @@ function statusJson(
     t: status.sharesNeeded,
     n: status.sharesMade,
     progress: isUnsealed ? 0 : status.sharesGiven,
-    version: vaultVersion(status.version, reported()),
+    version: vaultVersion(status.version),
     build_date: '',
     migration: false,
     ...(isUnsealed ? clusterOf(status) : {}),
@@ -217,12 +207,7 @@ function leaderOf(facts: NodeFacts): JsonObject {
 }
 
 /** Answers `sys/health`. Load balancers read only the HTTP status, which the query can choose for each state. */
-async function health(
-  c: RouteCall,
-  facts: NodeFacts,
-  wallMs: number,
-  reported: ReportedVersion,
-): Promise<Reply> {
+async function health(c: RouteCall, facts: NodeFacts, wallMs: number): Promise<Reply> {
   const status = await publicStatus(c);
   const initialized = status.initialized === true;
   const sealed = status.sealed === true;
@@ -251,7 +236,7 @@ async function health(
       replication_performance_mode: 'disabled',
       replication_dr_mode: 'disabled',
       server_time_utc: Math.floor(wallMs / 1000),
-      version: vaultVersion(status.version, reported()),
+      version: vaultVersion(status.version),
       ...(sealed ? {} : clusterOf(status)),
       ...faultsOf(status),
     },

@@ -136,7 +136,7 @@ function putRole(): Operation {
         if (!isLookedUp || role.resolveAwsUniqueIds !== wanted.resolveAwsUniqueIds)
           throw invalidRequest('Cannot write the role: it was changed concurrently, retry');
         roles.write(to, name, {
-          ...withSpellings({ storage, caller: c.caller }, request, before, role),
+          ...withSpellings(c, request, before, role),
           uniqueIds,
           roleId: before?.roleId ?? newUuid(c.random),
         });

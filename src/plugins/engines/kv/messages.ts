@@ -180,6 +180,7 @@ export const rollbackRequest = {
     about: 'The version whose data is written again; 0: the previous one',
   },
   cas,
+  replaceLinks: { type: 'bool', since: '0.5.0', about: 'End the links that this version lacks' },
 } as const satisfies MessageSpec;
 export const found = {
   type: 'string',

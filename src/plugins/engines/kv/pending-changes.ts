@@ -16,7 +16,7 @@ import type { promoteRequest, undoRequest } from './environments/messages.ts';
 import { checkData, type VisibleFields, visibleVersion } from './guarded/index.ts';
 import { WHOLE } from './links/declaration.ts';
 import { fieldsOf, mergePatch, objectOf } from './merge-patch.ts';
-import type { linkedPutRequest, putRequest } from './messages.ts';
+import type { linkedPutRequest, putRequest, rollbackRequest } from './messages.ts';
 
 type Fields = VisibleFields['fields'];
 type Write = MessageOf<typeof putRequest> & Partial<MessageOf<typeof linkedPutRequest>>;
@@ -72,7 +72,7 @@ async function* changesIn(
     case 'patch':
       return yield* written(view, path, verb, payload as Write);
     case 'rollback':
-      return yield* restored(view, path, Number(payload['version']) || 'previous');
+      return yield* restored(view, path, payload as MessageOf<typeof rollbackRequest>);
     case 'promote':
       return yield* promoted(view, path, payload as MessageOf<typeof promoteRequest>);
     case 'undoPromotion':
@@ -153,8 +153,9 @@ function linked(path: string, field: string, link: string, isReader: boolean): P
 function* restored(
   view: View,
   path: string,
-  version: number | 'previous',
+  request: Partial<MessageOf<typeof rollbackRequest>>,
 ): Generator<PendingChange> {
+  const version = request.version || 'previous';
   yield {
     path,
     action: version === 'previous' ? 'restore the previous version' : `restore version ${version}`,
@@ -162,9 +163,13 @@ function* restored(
   const before = view.read(path);
   const after = view.read(path, version);
   if (before === undefined || after === undefined) return;
-  yield* compared(path, before.fields, after.fields);
+  const stays = (link: string) =>
+    view.isProtected && !request.replaceLinks && before.links.has(link) && !after.links.has(link);
+  const changing = (fields: Fields) =>
+    new Map([...fields].filter(([field]) => !stays(before.inherited?.has(field) ? WHOLE : field)));
+  yield* compared(path, changing(before.fields), changing(after.fields));
   for (const field of new Set([...before.links.keys(), ...after.links.keys()]))
-    if (before.links.get(field) !== after.links.get(field))
+    if (before.links.get(field) !== after.links.get(field) && !stays(field))
       yield linked(path, field, after.links.get(field) ?? '', true);
 }
 
@@ -203,7 +208,8 @@ async function* undone(
   for await (const some of inTurns(secrets, SECRETS_A_TURN))
     for (const { name, version } of some)
       if (version === 1) yield { path: inside(target, name), action: 'delete' };
-      else yield* restored(view, inside(target, name), version - 1);
+      else
+        yield* restored(view, inside(target, name), { version: version - 1, replaceLinks: true });
 }
 
 function inside(target: string, name: string): string {

@@ -1,17 +1,13 @@
-import { isDeepStrictEqual } from 'node:util';
 import { type CertificatePolicy, isObjectId } from '../../../formats/x509/index.ts';
-import { isNetwork, type Payload } from '../../../lib/index.ts';
+import { isNetwork } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  DAMAGED,
   defineOperation,
   eachAlone,
-  httpNames,
   NamedRecords,
   type Operation,
   revision,
-  unlessDamaged,
   type WriteContext,
 } from '../../../vault/index.ts';
 import { roleField } from '../common-fields.ts';
@@ -24,6 +20,7 @@ import { mount, warnings } from './messages.ts';
 import type { ReadIn } from './mount-records.ts';
 import { kinds } from './records.ts';
 import { type Role, roleDefaults, roleFields } from './role-fields.ts';
+import { roleRestrictions } from './role-restrictions.ts';
 import { unknownUsages } from './usages.ts';
 
 const name = roleField;
@@ -36,7 +33,7 @@ export const roles = new NamedRecords<Role>({
   request: { mount, name },
   store: eachAlone(({ mount: at }) => at.area(kinds.role)),
   readableFields: roleFields,
-  setting: { restrictions: ['allowedIpSansCidr', 'notAfterBound', 'notBeforeBound', 'notBefore'] },
+  setting: roleRestrictions,
 });
 
 export type NamedRole = Role & { readonly name: string };
@@ -62,25 +59,13 @@ function store(c: WriteContext, requested: string, wanted: Role) {
   return { ...role, warnings: isBoth ? [...usageWarnings, NO_LEASES] : usageWarnings };
 }
 
-/** Names the settings that a write has changed by omitting them, because many defaults allow more. */
-function resetWarnings(sent: Payload, role: Payload, before: Payload = {}): readonly string[] {
-  const derived = role['keyType'] === before['keyType'] ? [] : ['keyBits', 'signatureBits'];
-  const names = Object.entries(roleFields)
-    .filter(([field]) => sent[field] === undefined && field in before && !derived.includes(field))
-    .filter(([field]) => !isDeepStrictEqual(role[field], before[field]))
-    .map(([field, spec]) => httpNames(field, spec)[0]);
-  if (names.length === 0) return [];
-  return [
-    `Omitted settings were reset to their defaults: ${names.join(', ')}. Use "patch" to change single settings`,
-  ];
-}
-
 const NO_LEASES = 'no_store and generate_lease exclude each other; there will be no leases';
 
 export const roleOperations: readonly Operation[] = [
   defineOperation({
     ...roles.putFace({
-      summary: 'Creates or replaces a role, which says what certificates can be issued',
+      summary:
+        'Creates or replaces a role, which says what certificates can be issued; omitted restrictions stay',
       defaults({ keyType = roleDefaults.keyType }) {
         const keyBits = keyBitsOf({ keyType: String(keyType), keyBits: 0 });
         return { ...roleDefaults, keyBits, signatureBits: keyType === 'rsa' ? 256 : 0 };
@@ -90,13 +75,8 @@ export const roleOperations: readonly Operation[] = [
     response,
     run: {
       kind: 'write',
-      handle(c, request) {
-        const before = unlessDamaged(() => roles.read(c, request.name));
-        const wanted = changedFields(roleFields, request, undefined, roleDefaults);
-        const role = store(c, request.name, wanted);
-        if (before === DAMAGED) return role;
-        return { ...role, warnings: [...role.warnings, ...resetWarnings(request, role, before)] };
-      },
+      handle: (c, request) =>
+        store(c, request.name, changedFields(roleFields, request, undefined, roleDefaults)),
     },
   }),
   defineOperation({

@@ -1,6 +1,7 @@
-import { NamedRecords, storeOf } from '../../../vault/index.ts';
+import { changedFields, NamedRecords, storeOf } from '../../../vault/index.ts';
 import { mountField, recordNames, roleField } from '../common-fields.ts';
-import { listedRole, type Role, readableRole } from './role-fields.ts';
+import { partsOf } from './names.ts';
+import { listedRole, type Role, readableRole, roleFields } from './role-fields.ts';
 
 /** The numbers of the SSH engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
@@ -14,6 +15,13 @@ export const kinds = {
   password: 4,
 } as const;
 
+const omittedByTerraform = [
+  'defaultCriticalOptions',
+  'allowedCriticalOptions',
+  'allowedUserKeyLengths',
+  'excludeCidrList',
+];
+
 export const roles = new NamedRecords<Role>({
   type: 'ssh',
   what: 'Role',
@@ -24,5 +32,20 @@ export const roles = new NamedRecords<Role>({
   store: storeOf(kinds.role),
   readableFields: readableRole,
   listed: listedRole,
-  setting: { restrictions: ['issuerRef'] },
+  setting: {
+    restrictions: ['issuerRef', 'ttlMs', 'maxTtlMs', ...omittedByTerraform],
+    omittedByTerraform,
+    lapsing(current, request) {
+      const stored = changedFields(roleFields, current, undefined);
+      const { maxTtlMs } = changedFields(roleFields, request, undefined);
+      // A list that names a default option lets requests replace it.
+      const isWidening = partsOf(stored.allowedCriticalOptions).some(
+        (name) => name === '*' || name in stored.defaultCriticalOptions,
+      );
+      return [
+        ...(isWidening ? ['allowedCriticalOptions'] : []),
+        ...(maxTtlMs > 0 && stored.ttlMs > maxTtlMs ? ['ttlMs'] : []),
+      ];
+    },
+  },
 });

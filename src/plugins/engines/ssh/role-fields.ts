@@ -108,7 +108,8 @@ export const listedRole = message('SshListedRole', {
 /** Converts `allowed_user_key_lengths` from an HTTP request, where each length is a number or a list of numbers. */
 function lengthsSent(sent: unknown): unknown {
   const input = typeof sent === 'string' && sent.trim().startsWith('{') ? jsonOrText(sent) : sent;
-  if (typeof input !== 'object' || input === null || Array.isArray(input)) return input ?? {};
+  if (typeof input !== 'object' || input === null || Array.isArray(input))
+    return input === '' ? {} : (input ?? {});
   return Object.fromEntries(
     Object.entries(input).map(([type, lengths]) => [type, String(lengths)]),
   );

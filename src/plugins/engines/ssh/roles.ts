@@ -9,7 +9,8 @@ import { dropZeroAddress } from './zero-addresses.ts';
 export function roleOperations(): readonly Operation[] {
   return [
     roles.put({
-      summary: 'Creates or replaces a role; omitted fields get their defaults',
+      summary:
+        'Creates or replaces a role; omitted restrictions stay, and other fields get their defaults',
       requestFields: roleFields,
       defaults: ({ keyType }) =>
         keyType === 'otp'

@@ -9,12 +9,7 @@
  * each write expects the revision that it has read, and a restore retains `format/`. A replaced leader can therefore
  * only see a number that is too low, and refuses too much.
  */
-import {
-  type Cancellation,
-  StrongroomError,
-  utf8Bytes,
-  VAULT_CURRENT,
-} from '../../../lib/index.ts';
+import { type Cancellation, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { Revision } from '../../../store/index.ts';
 import {
@@ -25,7 +20,6 @@ import {
   FROM_020_RECORD,
   formatIn,
   type MarkedFeature,
-  REPORTED_VERSION_RECORD,
 } from '../../../vault/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import { forgetSalvage, noteFormat } from '../../machine/data-directory/format.ts';
@@ -86,7 +80,6 @@ export async function finishUpgrade(
     const changes = new Map([[ALLOWED_FORMAT_RECORD, utf8Bytes(String(DATA_FORMAT))]]);
     if (before === AUTOMATIC_FORMAT_MAX && !isNewCluster)
       changes.set(FROM_020_RECORD, Uint8Array.of(1));
-    if (isNewCluster) changes.set(REPORTED_VERSION_RECORD, utf8Bytes(VAULT_CURRENT));
     if (await records.write(changes, expected, signal)) return true;
   }
 }

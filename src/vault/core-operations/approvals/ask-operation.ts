@@ -5,7 +5,7 @@ import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Controlled, Factor, IsApproved } from '../../policy/policy-rule.ts';
 import type { RefusedQuestion } from '../../policy/refused-question.ts';
-import { servesTerraform } from '../../records/terraform-run.ts';
+import { isOfTerraform } from '../../records/terraform-run.ts';
 import { permissionDenied } from '../../tokens/authenticator.ts';
 import { notPossible, participantOf } from './approvable-request.ts';
 import { waitMsMax } from './approval-config.ts';
@@ -47,7 +47,7 @@ export function askOperation(deps: ApprovalDeps): Operation {
             'request approval',
             'it needs no approval; send the request directly',
           );
-        if (request.form !== '' && servesTerraform(c))
+        if (request.form !== '' && isOfTerraform(c.caller.record))
           throw notPossible(
             TYPE,
             'request approval',

@@ -1,8 +1,8 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { revision } from '../../plugin/messages/common-fields.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { GuardedAction } from '../../plugin/operations/guarded-action.ts';
 import { ClusterSetting } from '../../plugin/settings/cluster-setting.ts';
-import { steeringFields } from '../../plugin/settings/setting-fields.ts';
 import { isProtected, protectionSetting } from '../../records/protection.ts';
 
 const pathTemplate = 'sys/config/protection';
@@ -16,6 +16,17 @@ const enabled = {
   since: '0.4.0',
   about: 'Whether stored credentials, restrictions and rotated passwords are protected from writes',
 } as const;
+
+const WAIVER: GuardedAction = {
+  effects: ['protection'],
+  terms: {
+    grant:
+      'Anybody who may edit a setting can send its stored password to another server, and writes can drop restrictions.',
+    lifetime: 'This lasts until an administrator switches the protection on again.',
+  },
+  consequence: 'The protection of settings is then off in all namespaces.',
+  reachesNextRun: true,
+};
 
 export const protectionOperations: readonly Operation[] = [
   defineOperation({
@@ -31,28 +42,16 @@ export const protectionOperations: readonly Operation[] = [
   config.put({
     summary: 'Switches the protection of settings on, or with `sudo` off, in all namespaces',
     needsSudo: (request) => request['enabled'] === false,
+    consent: ({ storage }, request) =>
+      request['enabled'] === false && isProtected(storage) ? WAIVER : undefined,
+    defaults: { enabled: true },
     requestFields: { enabled: { ...enabled, optional: true } },
     ignoresStored: true,
-    changed(_, request) {
+    changed({ storage }, request) {
       if (request.enabled === undefined) throw invalidRequest('Set enabled to true or false');
-      return { enabled: request.enabled };
+      if (!request.enabled && isProtected(storage)) storage.declare('protection');
+      return { enabled: request.enabled, isWaived: !request.enabled };
     },
   }),
-  defineOperation({
-    name: 'config.deleteProtection',
-    summary: 'Switches the protection of settings off',
-    pathTemplate,
-    capability: 'delete',
-    needsSudo: () => true,
-    rootNamespaceOnly: true,
-    request: steeringFields,
-    response: { revision },
-    run: {
-      kind: 'write',
-      handle({ storage }) {
-        protectionSetting.put(storage, { enabled: false });
-        return {};
-      },
-    },
-  }),
+  config.remove('Switches the protection of settings on, which is the default'),
 ];

@@ -362,7 +362,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
   };
 }
 
-/** Adds the field for the warnings that the vault gives besides the handler. */
+/** Adds the field for the warnings that the vault gives besides the handler, such as for a damaged setting. */
 function responseOf(
   {
     response,

@@ -362,6 +362,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
       ...this.face('put'),
       ...(options.name && { name: `${type}.${options.name}` }),
       ...(options.needsSudo && { needsSudo: options.needsSudo }),
+      ...(options.consent && { consent: options.consent }),
       http: options.http ?? http,
       summary: options.summary,
       setting: setting

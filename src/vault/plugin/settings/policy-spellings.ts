@@ -2,7 +2,8 @@
  * Roles store the names of their policies in lower case. Terraform compares them with what it wrote, so a record also
  * has its `spellings` with capitals. They grant nothing.
  */
-import { servesTerraform } from '../../records/terraform-run.ts';
+import type { Caller } from '../../records/caller.ts';
+import { isOfTerraform } from '../../records/terraform-run.ts';
 
 interface Spelled {
   readonly tokenPolicies?: readonly string[];
@@ -11,13 +12,13 @@ interface Spelled {
 
 /** Returns the record that a write stores. */
 export function withSpellings<Stored extends object>(
-  c: Parameters<typeof servesTerraform>[0],
+  c: { readonly caller: Caller },
   { tokenPolicies }: { readonly tokenPolicies?: { readonly items: readonly string[] } | undefined },
   before: (object & Spelled) | undefined,
   record: Stored,
 ): Stored {
   const sent = tokenPolicies?.items.filter((name) => /[A-Z]/.test(name));
-  if (sent?.length && servesTerraform(c)) return { ...record, spellings: sent };
+  if (sent?.length && isOfTerraform(c.caller.record)) return { ...record, spellings: sent };
   if (before?.spellings === undefined) return record;
   return { ...record, spellings: sent === undefined ? before.spellings : undefined };
 }

@@ -1,6 +1,7 @@
 import { type Payload, StrongroomError } from '../../../lib/index.ts';
 import type { MessageOf } from '../messages/message.ts';
 import type { ProcedureContext, ReadContext, WriteContext } from '../operations/contexts.ts';
+import type { Operation } from '../operations/define-operation.ts';
 import type { HttpForm, MessageSpec } from '../operations/operation.ts';
 import type { OwnerKind, RecordStore } from '../records/record-store.ts';
 import { type ChangeOf } from './changed-fields.ts';
@@ -65,6 +66,7 @@ export interface PutFace {
   readonly name?: string;
   /** Selects the writes that need `sudo`. */
   readonly needsSudo?: (request: Payload) => boolean;
+  readonly consent?: Operation['consent'];
   /** Replaces the records' `http` for the write. */
   readonly http?: HttpForm;
   /** Whether a new record needs the capability `create`; by default true for a mount's records with names. */

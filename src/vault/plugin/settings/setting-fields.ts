@@ -1,4 +1,4 @@
-import { type Payload } from '../../../lib/index.ts';
+import { isPayload, type Payload } from '../../../lib/index.ts';
 import { httpNames } from '../messages/http-names.ts';
 import { message, nameOfMessage } from '../messages/message.ts';
 import type { MessageSpec } from '../operations/operation.ts';
@@ -48,7 +48,7 @@ export const weakeningFields = {
     optional: true,
     since: '0.4.0',
     about:
-      'Use the stored credentials with another host, driver or CA, or weaker TLS; needs `sudo`',
+      'Use the stored credentials with another host, driver or CA, or weaker TLS. It needs `sudo`, and is the default for callers who have that',
   },
   resetFields: {
     type: 'string',
@@ -72,10 +72,14 @@ export function withResetFields(
   sent: Payload,
 ): Payload {
   if (setting?.restrictions === undefined) return sent;
-  const emptied = plainRestrictions(request, setting).filter(([name]) => sent[name] === '');
+  const emptied = plainRestrictions(request, setting).filter(([name]) => isEmptied(sent[name]));
   if (emptied.length === 0) return sent;
   const names = emptied.map(([name, spec]) => httpNames(name, spec)[0]);
   return { ...sent, resetFields: [text(sent['resetFields']), ...names].filter(Boolean).join() };
+}
+
+function isEmptied(value: unknown): boolean {
+  return isPayload(value) ? Object.keys(value).length === 0 : value === '' || value === 0;
 }
 
 function plainRestrictions(request: MessageSpec, { restrictions = [] }: Setting) {

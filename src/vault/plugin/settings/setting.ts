@@ -99,8 +99,15 @@ export interface Setting {
   /** A field that the values lack differs from an empty one, so a rollback doesn't send it. */
   readonly omitsUnset?: true;
   readonly credentials?: Credentials;
-  /** For a write that resets omitted fields: those that limit something, and that Vault's clients cannot send. */
+  /** For a write that resets omitted fields: those that limit something. They stay until a write names them. */
   readonly restrictions?: readonly string[];
+  /**
+   * The restrictions that a write resets after all, because their stored values allow more, or don't fit the request.
+   * @param current the stored values, in the form of a request.
+   */
+  readonly lapsing?: (current: Payload, request: Payload) => readonly string[];
+  /** The restrictions that Terraform's provider removes by omitting them, after its plan has shown that. */
+  readonly omittedByTerraform?: readonly string[];
   /** Fields that the vault changes by itself, or that steer only one write. Histories and files leave them out. */
   readonly transient?: readonly string[];
   /** The fields that name other settings, each with the operation that writes those. */

@@ -4,7 +4,7 @@ import { hasPostgres, startPostgres } from '../../../harness/servers/postgres.ts
 import { startVault } from '../../../harness/vault.ts';
 
 test.runIf(hasPostgres)(
-  'a password reaches another server neither by borrowing nor, if protected, by a rotation',
+  'a password reaches another server neither by borrowing nor by a rotation',
   async () => {
     await using known = await startPostgres();
     await using other = await startPostgres();
@@ -23,6 +23,7 @@ test.runIf(hasPostgres)(
           pluginName: 'postgresql-database-plugin',
           connectionUrl: `postgresql://{{username}}:{{password}}@${hosts}/postgres?sslmode=disable`,
           username,
+          reuseCredentials: false,
           ...login,
         },
         as,
@@ -39,7 +40,6 @@ test.runIf(hasPostgres)(
     expect(await connect('fewer', [other])).toBe('ok');
 
     const at = (name: string) => ({ mount: 'database', name });
-    await v.call('config.putProtection', { enabled: true });
     const rules = 'path "database/config/*" { capabilities = ["update"] }';
     const sudoAt = (name: string) =>
       `\npath "database/config/${name}" { capabilities = ["create", "update", "sudo"] }`;
@@ -53,11 +53,7 @@ test.runIf(hasPostgres)(
     await v.call('database.deleteConnection', at('mine'));
 
     expect(await v.codeOf('database.rotateRoot', at('first'))).toBe('config.credential-needed');
-    await v.call('config.putProtection', { enabled: false });
     await v.call('database.deleteConnection', at('reordered'));
-    const { warnings } = await v.call('database.rotateRoot', at('first'));
-    expect(warnings).toEqual([expect.stringMatching(/config\/both .* to another host/)]);
-    await v.call('config.putProtection', { enabled: true });
     await v.call('database.deleteConnection', at('both'));
     await v.call('database.rotateRoot', at('first'));
     expect(await connect('same', [known])).toBe('ok');
@@ -78,7 +74,7 @@ test.runIf(hasPostgres)(
       rotationPeriodMs: 86_400_000,
     });
     expect(await connect('same', [other, known], { password })).toBe('config.credential-needed');
-    expect(await connect('same', [other, known], { reuseCredentials: true })).toBe('ok');
+    expect(await connect('same', [other, known], { reuseCredentials: undefined })).toBe('ok');
     await v.call('database.deleteConnection', at('same'));
     expect(await connect('same', [other], { password })).toBe('config.credential-needed');
     expect(await connect('same', [other], { password, reuseCredentials: true })).toBe('ok');

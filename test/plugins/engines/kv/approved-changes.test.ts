@@ -159,7 +159,8 @@ describe('a request for approval', () => {
     await v.call('kv.put', { ...at('prod/linked'), data: json({}), links: { '*': 'dev/base' } });
     const shown = async (operation: string, fields: object) =>
       table(await ask(operation, { ...at('prod/linked'), ...fields }), rule('data/*', 'read'));
-    expect(await shown('kv.put', { data: json({ n: 1 }) })).toBe('add n 1, unlink *');
+    expect(await shown('kv.put', { data: json({ n: 1 }) })).toBe('add n 1');
+    expect(await shown('kv.put', { data: json({}), replaceLinks: true })).toContain('unlink *');
     expect(await shown('kv.put', { data: json({ host: 'db' }) })).toBe('set host "db"');
     expect(await shown('kv.copy', { to: 'secret/prod/twin' })).toContain('link * "dev/base"');
   });

@@ -65,7 +65,7 @@ describe('a link', () => {
 
   it('is never made of stored text', async () => {
     const data = { a: '${db#host}', b: 'db#host', links: { c: 'db#host' } };
-    await put('api', data);
+    await put('api', data, { host: '' });
     expect(await read('api')).toEqual(data);
     const forged = Buffer.from('\x01[["a","db#host"]]\n{}');
     expect(await v.codeOf('kv.put', { ...at('api'), data: forged })).toBe('kv.invalid-data');
@@ -347,7 +347,6 @@ describe('a copy in place of a link', () => {
   const copy = { name: 'shop', host: 'db1' };
 
   it.each([
-    ['a put without the field', () => put('api', { name: 'shop' })],
     ['a deletion', () => put('api', copy).then(() => v.call('kv.delete', at('api')))],
     ['unlinking', () => put('api', copy, { host: '' })],
   ])('is reported to a client of Vault that rolls back after %s', async (_, end) => {
@@ -367,15 +366,16 @@ describe('a copy in place of a link', () => {
     expect(warnings).not.toContain('db1');
   });
 
-  it('is reported for a rollback to a version from before the link', async () => {
+  it('is reported for a rollback that replaces the links', async () => {
     await patch('api', { port: 1 });
     await patch('api', {}, { port: 'db#port' });
-    expect(String((await v.call('kv.rollback', at('api'))).warnings)).toContain('"port"');
+    const { warnings } = await v.call('kv.rollback', { ...at('api'), replaceLinks: true });
+    expect(String(warnings)).toContain('No longer linked: "port"');
   });
 
   it('is reported if it hides the link to a whole secret', async () => {
-    await put('api', {}, { '*': 'db' });
-    await put('api', {});
+    await put('api', {}, { '*': 'db', host: '' });
+    await put('api', {}, { '*': '' });
     expect(await warningsOf({ port: 5432 }, { '*': 'db' })).toContain('"port"');
   });
 
@@ -390,7 +390,7 @@ describe('a copy in place of a link', () => {
       await put('api', {}, { host: 'db#host' });
       const { warnings } = await v.call(
         'kv.put',
-        { ...at('api'), data: json({ guess }) },
+        { ...at('api'), data: json({ guess }), replaceLinks: true },
         { token },
       );
       expect(warnings).toEqual([expect.stringContaining('This write ends links')]);

@@ -58,6 +58,18 @@ async function withUsers(namespace = ''): Promise<void> {
   for (const name of ['ana', 'bo']) await v.call('userpass.putUser', user(name), { namespace });
 }
 
+test('a restored secret keeps a newer link in place of its old copy', async () => {
+  const app = { mount: 'secret', path: 'app' };
+  await v.call('kv.put', { ...app, data: json({ value: 'copy', port: 1 }) });
+  backup = v.backups.take();
+  await put('db', 'linked');
+  await v.call('kv.allowLink', { mount: 'secret', path: 'db', to: ['app'] });
+  await v.call('kv.put', { ...app, data: json({ port: 2 }), links: { value: 'db#value' } });
+  for (const _ of ['first', 'repeated']) await restore('mount', 'secret');
+  const { data = new Uint8Array(), version } = await v.call('kv.get', app);
+  expect([parsed(data), version?.version]).toEqual([{ value: 'linked', port: 1 }, 3]);
+});
+
 test('a KV mount goes back, but keeps newer versions, rotated values and destructions', async () => {
   await v.call('kv.putConfig', { mount: 'secret', maxVersions: 1 });
   for (const path of ['db', 'same', 'rotated', 'burnt']) await put(path, 'old');

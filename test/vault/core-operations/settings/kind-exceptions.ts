@@ -79,6 +79,8 @@ export const WITHOUT_VARIATIONS = [
   'pki.putCluster',
   'serviceaccount.configure',
   'cert.putCrl',
+  // It accepts only one value.
+  'config.putVaultVersion',
   // It has no fields.
   'sync.putAssociation',
 ];

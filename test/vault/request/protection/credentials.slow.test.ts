@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import type { Payload } from '../../../../src/lib/index.ts';
 import { ExternalPlugins } from '../../../../src/plugins/external/index.ts';
 import { allOperations, plugins } from '../../../../src/server/plugins.ts';
 import { settingKinds } from '../../../../src/vault/index.ts';
-import { type Shown, startHttpVault, warningOf } from '../../../api/http/http-vault.ts';
+import { type Shown, startHttpVault } from '../../../api/http/http-vault.ts';
 import { credentialSamples, type Sample } from './credential-samples.ts';
 
 /** The settings whose credentials are bound to nothing, each with the reason. */
@@ -33,6 +33,12 @@ external.choose = (_storage, _namespace, { kind }) =>
 const all = plugins(undefined, true, undefined, undefined, undefined, external);
 const http = await startHttpVault(all.filter(({ type }) => type !== 'kv'));
 afterAll(() => http[Symbol.asyncDispose]());
+afterEach(() => http.vault.call('config.deleteProtection', {}));
+const EDITOR = 'path "*" { capabilities = ["create", "update"] }';
+const editor = { 'x-vault-token': await http.vault.tokenWith(EDITOR) };
+const administrator = {
+  'x-vault-token': await http.vault.tokenWith(EDITOR.replace(']', ', "sudo"]')),
+};
 let created = 0;
 
 test('every secret field that a read lacks is declared as a credential', () => {
@@ -62,7 +68,6 @@ test('every binding has a sample, and all unbound credentials have a reason', ()
 
 describe.each(samples)('$put', (sample) => {
   test.each(Object.entries(sample.breaks))('binds its credentials to %s', async (_, change) => {
-    await protect(true);
     const { path, write } = await create(sample);
     const before = await http.ask(`GET ${path}`);
     const connectionsBefore = connections;
@@ -81,42 +86,38 @@ describe.each(samples)('$put', (sample) => {
     }
     expect(connections).toBe(connectionsBefore);
     expect((await http.ask(`GET ${path}`)).json.data).toEqual(before.json.data);
-    const provided = succeeded(await write({ ...change, ...sample.secrets }));
-    succeeded(await (await create(sample)).write({ ...change, reuse_credentials: true }));
+    succeeded(await write({ ...change, ...sample.secrets }));
+    succeeded(await (await create(sample)).write(change, administrator));
 
-    await protect(false);
-    const warned = await (await create(sample)).write(change);
-    expect(warned.status).toBe(provided.status);
-    expect(warned.text + warningOf(warned)).toMatch(
-      /protection is off: this write sends the stored/,
-    );
+    await http.vault.call('config.putProtection', { enabled: false });
+    succeeded(await (await create(sample)).write(change));
   });
 
   test('needs no credentials for a write that exposes nothing', async () => {
-    await protect(true);
     const { write } = await create(sample);
     expect((await write(sample.harmless ?? {})).status).toBeLessThan(300);
   });
 });
 
-test('reuse_credentials needs sudo, also in a patch', async () => {
-  await protect(true);
+test('sudo implies reuse_credentials, unless the request or the policy rules that out', async () => {
   const sample = sampleOf('sync.putDestination');
   const { path } = await create(sample);
-  const patch = async (capabilities: string, reuse: boolean) => {
+  const patch = async (capabilities: string, reuse?: boolean, rule = '') => {
     const token = await http.vault.tokenWith(
-      `path "sys/sync/*" { capabilities = [${capabilities}] }`,
+      `path "sys/sync/*" { capabilities = [${capabilities}]\n${rule} }`,
     );
     const body = { ...sample.breaks['caCert'], reuse_credentials: reuse };
     return (await http.ask(`PATCH ${path}`, body, { 'x-vault-token': token })).status;
   };
   expect(await patch('"patch", "sudo"', false)).toBe(400);
   expect(await patch('"patch"', true)).toBe(403);
-  expect(await patch('"patch", "sudo"', true)).toBe(200);
+  expect(await patch('"patch"')).toBe(400);
+  const denial = 'denied_parameters = { reuse_credentials = [] }';
+  expect(await patch('"patch", "sudo"', undefined, denial)).toBe(400);
+  expect(await patch('"patch", "sudo"')).toBe(200);
 });
 
 test('a broker keeps its omitted CA, and its password never follows its address', async () => {
-  await protect(true);
   const sample = sampleOf('rabbitmq.putConnection');
   const { path, write } = await create(sample);
   succeeded(await write({ tls_ca: undefined }));
@@ -126,7 +127,6 @@ test('a broker keeps its omitted CA, and its password never follows its address'
 });
 
 test('a password in the new address counts as provided', async () => {
-  await protect(true);
   const sample = sampleOf('database.putConnection');
   const { write } = await create(sample);
   const moved = { connection_url: `postgresql://vault:secret@${second}/app`, password: undefined };
@@ -134,26 +134,26 @@ test('a password in the new address counts as provided', async () => {
 });
 
 test('a new connection does not borrow a password for weaker TLS', async () => {
-  await protect(true);
   const sample = sampleOf('database.putConnection');
   const { path } = await create(sample);
   const same = { ...sample.fields, ...sample.secrets, password: undefined };
-  const weaker = await http.ask(`POST ${path}-new`, { ...same, ...sample.breaks['tlsMode'] });
+  const weaker = await http.ask(`POST ${path}-new`, {
+    ...same,
+    ...sample.breaks['tlsMode'],
+    reuse_credentials: false,
+  });
   expect(weaker.text).toMatch(/stored password over weaker TLS/);
   succeeded(await http.ask(`POST ${path}-new`, same));
   // The order of the store is random, so most candidates are unsuitable.
-  for (const name of 'abcdefgh') succeeded(await http.ask(`POST ${path}-${name}`, same));
+  for (const name of 'abcdefgh')
+    succeeded(await http.ask(`POST ${path}-${name}`, { ...same, reuse_credentials: false }));
   const weak = { ...same, ...sample.breaks['tlsMode'] };
   succeeded(await http.ask(`POST ${path}-weak`, { ...weak, password: sample.secrets['password'] }));
-  succeeded(await http.ask(`POST ${path}-borrowing`, weak));
+  succeeded(await http.ask(`POST ${path}-borrowing`, { ...weak, reuse_credentials: false }));
 });
 
 function sampleOf(name: string): Sample {
   return samples.find(({ put }) => put === name) ?? assert.fail(name);
-}
-
-function protect(enabled: boolean) {
-  return http.vault.call('config.putProtection', { enabled });
 }
 
 async function create({ put, fields, secrets }: Sample) {
@@ -164,8 +164,9 @@ async function create({ put, fields, secrets }: Sample) {
   if (engine !== undefined)
     succeeded(await http.ask(`POST /v1/sys/${table}/${name}`, { type: engine }));
   const path = `/v1/${pathTemplate.replace('{type}', 'azure-kv').replace(/\{\w+\}/g, name)}`;
-  const write = (change: Payload) => http.ask(`POST ${path}`, { ...fields, ...change });
-  succeeded(await write(secrets));
+  const write = (change: Payload, as = editor) =>
+    http.ask(`POST ${path}`, { ...fields, ...change }, as);
+  succeeded(await write(secrets, administrator));
   return { path, write };
 }
 

@@ -80,7 +80,6 @@ export async function settingDraft(
     ...fields,
     ...naming,
     cas: current ? version : 0,
-    reuseCredentials: changes['reuseCredentials'],
   };
   // Other changes must be possible while the server is down.
   const test =

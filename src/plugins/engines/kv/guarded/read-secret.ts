@@ -83,7 +83,7 @@ export function versionToRestore(
     );
   }
   secrets.recordUnchecked('write-unread', location, 'inspect');
-  return { content, rotated: rotatedFields(storage, location) };
+  return content;
 }
 
 /** For the declaration of a write, because policies distinguish `create` from `update`. */

@@ -14,6 +14,7 @@ import {
 import type { RotationOrder } from '../../../account-rotation/index.ts';
 import type { PrepareUse } from '../../first-use.ts';
 import { mayPurgeDamaged, purgeSecret } from '../damaged-secret.ts';
+import { withPresentLinks } from '../links/write-linked.ts';
 import { isDeleted, kinds, Secret, storedConfig, versionOf } from '../secret.ts';
 import {
   decodeSecret,
@@ -21,7 +22,7 @@ import {
   type SecretRecord,
   type StoredVersion,
 } from '../secret-record.ts';
-import { decodeContent } from '../version-content.ts';
+import { decodeContent, encodeContent } from '../version-content.ts';
 import { DAMAGED_IN_SNAPSHOT, WOULD_REVEAL, writeRefusal } from './restore-rights.ts';
 import { writeSecret } from './write-secret.ts';
 
@@ -66,7 +67,9 @@ export function planSecretRestore(
   const isReader = original.allows('may', 'get', stored);
   const present = unlessProvedDamaged(() => new Secret(storage, mount, path).record());
   const destruction = original.destruction(stored);
-  const state = stateOf(c, path, present, isReader ? encoded : undefined);
+  const old = decodeContent(encoded);
+  const content = withPresentLinks(c, path, old);
+  const state = stateOf(c, path, present, isReader ? encodeContent(content) : undefined);
   const isKnown = as !== undefined && present !== DAMAGED && !source.isBeside;
   const facts = {
     state: isKnown && destruction !== undefined ? 'destroyed' : state,
@@ -75,19 +78,19 @@ export function planSecretRestore(
   } as const;
   if (destruction !== undefined && !source.reviveDestroyed)
     return { ...facts, obstacle: `${destruction}; add --revive-destroyed` };
-  const content = decodeContent(encoded);
-  const { data } = content;
   const record = present === DAMAGED ? undefined : present;
   const cas = record?.currentVersion ?? 0;
-  // A version comes back with exactly its own links, and only if their sources allow them now.
-  const fields = { data, links: Object.fromEntries(content.links) };
+  // A version comes back with its own links only if their sources allow them now.
+  const fields = { data: content.data, links: Object.fromEntries(content.links) };
   const hasLinks = record?.versions.at(-1)?.writtenAs !== undefined;
   const reveals = !isReader && (source.isBeside || original.becomesReadable(stored, cas + 1));
   const needsCas = record?.casRequired === true || storedConfig(storage, mount).casRequired;
   const puts = [{ ...fields, cas }, ...(needsCas ? [] : [fields])];
   return {
     ...facts,
-    refusal: reveals ? WOULD_REVEAL : writeRefusal(secrets, target, present === undefined, puts),
+    refusal: reveals
+      ? WOULD_REVEAL
+      : (writeRefusal(secrets, target, present === undefined, puts) ?? content.refusal?.message),
     isRotated: storage.has(mount.area(kinds.rotation), pathSegments(path, 'path')),
     value: {
       put: {
@@ -97,7 +100,7 @@ export function planSecretRestore(
       },
       reveal() {
         original.read(stored);
-        return data;
+        return old.data;
       },
       async write() {
         if (source.isBeside) original.read(stored);

@@ -54,7 +54,7 @@ function undo(c: WriteContext, { path, version }: Written): void {
     c.secrets.write({ mount, path }, { as: 'delete' });
     changeSecret(c, path, 'delete', (record) => softDelete(record, [cas], nowMs));
   } else {
-    const { content } = versionToRestore(c, { mount, path }, version - 1);
+    const content = versionToRestore(c, { mount, path }, version - 1);
     writeSecret(c, path, { content, cas, retainsAll: versions.length < MAX_VERSIONS_MAX });
   }
 }

@@ -1,8 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import { namedSome, StrongroomError, utf8Bytes, utf8Text } from '../../../../lib/index.ts';
-import { isProtected, type WriteContext } from '../../../../vault/index.ts';
+import {
+  DAMAGED,
+  isProtected,
+  type SecretContext,
+  unlessDamaged,
+  type WriteContext,
+} from '../../../../vault/index.ts';
 import { fieldsOf, mergePatch, objectOf } from '../merge-patch.ts';
 import { rotations } from '../rotation/rotation-records.ts';
+import { Secret } from '../secret.ts';
 import { type Links, NO_LINKS, type VersionContent } from '../version-content.ts';
 import { checkLinks, WHOLE } from './declaration.ts';
 import { PLAIN_READ } from './permissions.ts';
@@ -81,6 +88,38 @@ export function contentToWrite(
   const unlinked = [...named.keys()].filter((field) => !links.has(field));
   const content = { data: utf8Bytes(objectOf(own)), links, unlinked };
   return isRetained ? { ...content, warning: retainedWarning(omitted) } : content;
+}
+
+/**
+ * Decides what a rollback or restore stores: the old version, with the working links that the secret has got since.
+ * As in a put, a caller who may not read the secret gets a refusal instead.
+ */
+export function withPresentLinks(
+  c: SecretContext,
+  path: string,
+  old: VersionContent,
+): WrittenContent & { readonly refusal?: StrongroomError } {
+  const secret = new Secret(c.storage, c.mount, path);
+  const present = unlessDamaged(() => secret.linked(secret.record(), c.nowMs));
+  if (present === undefined || present === DAMAGED || !isProtected(c.storage)) return old;
+  const newer = [...present.links.keys()].filter((field) => !old.links.has(field));
+  if (newer[0] !== undefined && !c.secrets.may({ mount: c.mount, path }, PLAIN_READ))
+    return { ...old, refusal: fieldIsLinked(newer[0]) };
+  const { values, problems } = new Resolution(new Sources(c), openVersion(path, present));
+  const staying = newer.filter((field) => !problems.has(field));
+  if (staying.length === 0) return old;
+  // The old version may have copies, which would hide the linked values.
+  const isLinked = (field: string) =>
+    values.has(field) && staying.includes(present.links.has(field) ? field : WHOLE);
+  const own = [...openVersion(path, old).own].filter(([field]) => !isLinked(field));
+  return {
+    data: utf8Bytes(objectOf(new Map(own))),
+    links: new Map([
+      ...old.links,
+      ...[...present.links].filter(([field]) => staying.includes(field)),
+    ]),
+    warning: retainedWarning(staying),
+  };
 }
 
 /**

@@ -15,7 +15,8 @@ export const destroy = defineOperation({
   run: {
     kind: 'procedure',
     async handle(context, { path, versions }) {
-      const c = { mount: context.mount, nowMs: context.nowMs, caller: context.caller };
+      const { mount, nowMs, caller, earlierReleases } = context;
+      const c = { mount, nowMs, caller, earlierReleases };
       const destroy = (some: readonly number[]) => (storage: StorageTransaction) =>
         changeVersions({ ...c, storage }, path, versions, 'destroy', (record, secret) =>
           record.versions.map((version) => {

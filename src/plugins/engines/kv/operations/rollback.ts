@@ -1,10 +1,7 @@
-import { defineOperation, isProtected } from '../../../../vault/index.ts';
+import { defineOperation } from '../../../../vault/index.ts';
 import { versionToRestore, writeSecret } from '../guarded/index.ts';
+import { withPresentLinks } from '../links/write-linked.ts';
 import * as messages from '../messages.ts';
-
-/** It doesn't depend on the values, because the caller may not be allowed to compare them. */
-const ROTATED =
-  'The secret has a rotation, and the rollback may have restored a value that was rotated out. That value may no longer work, and its earlier readers know it, so rotate the secret now';
 
 export const rollback = defineOperation({
   name: 'kv.rollback',
@@ -17,14 +14,12 @@ export const rollback = defineOperation({
   response: messages.putResponse,
   run: {
     kind: 'write',
-    handle(c, { path, version, cas }) {
-      const { content, rotated } = versionToRestore(c, { mount: c.mount, path }, version);
+    handle(c, { path, version, cas, replaceLinks }) {
+      const old = versionToRestore(c, { mount: c.mount, path }, version);
+      const linked = replaceLinks ? undefined : withPresentLinks(c, path, old);
+      if (linked?.refusal) throw linked.refusal;
       // This satisfies `cas_required` as `vault kv rollback` does, which also reads the current version itself.
-      const written = writeSecret(c, path, { content, cas, suppliesCas: true });
-      const isReported = written.warnings !== undefined && isProtected(c.storage);
-      return rotated.length === 0 || isReported
-        ? written
-        : { ...written, warnings: [...(written.warnings ?? []), ROTATED] };
+      return writeSecret(c, path, { content: linked ?? old, cas, suppliesCas: true });
     },
   },
 });

@@ -1,13 +1,7 @@
 /** Tools such as Terraform write a whole secret again, with the password that it had before its first rotation. */
 import { hash } from 'node:crypto';
 import { type Payload, StrongroomError, utf8Bytes, utf8Text } from '../../../../lib/index.ts';
-import {
-  DAMAGED,
-  isProtected,
-  UNPROTECTED,
-  unlessDamaged,
-  type WriteContext,
-} from '../../../../vault/index.ts';
+import { DAMAGED, isProtected, unlessDamaged, type WriteContext } from '../../../../vault/index.ts';
 import { withFields } from '../merge-patch.ts';
 import { Secret } from '../secret.ts';
 import { type RotationState, rotations, states, valuesOf } from './rotation-records.ts';
@@ -29,8 +23,8 @@ export function retiredAfter({ login, retired }: RotationState): RotationState['
 
 /**
  * Decides what a caller's write stores; undefined if that is `data`, without a warning.
- * @param isReader whether the caller may read the secret. Others get no warning, which would confirm a guess, and must
- * not combine the current password with a host of their choice.
+ * @param isReader whether the caller may read the secret. Others must not combine
+ * the current password with a host of their choice.
  * @throws StrongroomError `kv.value-retired`
  */
 export function withoutRetired(
@@ -40,13 +34,9 @@ export function withoutRetired(
   isReader: () => boolean,
 ): { readonly data: Uint8Array; readonly warning: string } | undefined {
   const found = unlessDamaged(() => replacementsFor(c, path, data));
-  if (found === DAMAGED || !found?.replacements.length) return undefined;
+  if (found === DAMAGED || !found?.replacements.length || !isProtected(c.storage)) return undefined;
   const { replacements, hasNewValue } = found;
   const names = replacements.map(([field]) => JSON.stringify(field)).join(', ');
-  if (!isProtected(c.storage)) {
-    const warning = `${UNPROTECTED}: this write has restored a retired value of ${names}. Rotate the secret now`;
-    return isReader() ? { data, warning } : undefined;
-  }
   // A retired user name with a new password would become a login that never existed.
   if (hasNewValue || !isReader())
     throw new StrongroomError(

@@ -29,14 +29,6 @@ async function trailOf(work: () => Promise<unknown>) {
   return await auditTrail(folder.path(`${++trails}.log`), v.audit);
 }
 
-test('a rollback warns if the secret has a rotation', async () => {
-  for (const password of ['a', 'b']) await put('rotated', { password });
-  expect((await v.call('kv.rollback', at('rotated'))).warnings).toBeUndefined();
-  await rotate('rotated');
-  const { warnings } = await v.call('kv.rollback', at('rotated'));
-  expect(warnings).toEqual([expect.stringContaining('rotate the secret now')]);
-});
-
 test('the source of a promotion or a move counts as read by a leaver, and that of a preview does not', async () => {
   const readBy = async (work: () => Promise<unknown>) => {
     const search = await trailOf(work);

@@ -132,14 +132,16 @@ function* stepsOf(
   cas: number,
 ): Generator<Step> {
   if (after === undefined) return yield ['erase', ['kv.deleteMetadata']];
-  const writes = (operation: string, data: Payload) =>
-    [{}, { cas }].map((more) => [operation, { data: json(data), ...more }] as const);
+  const writes = (operation: string, data: Payload, fields = {}) =>
+    [{}, { cas }].map((more) => [operation, { data: json(data), ...fields, ...more }] as const);
   const previous = before?.versions ?? [];
   const current = previous.at(-1);
   for (const { version, data } of after.versions) {
     if (version <= (current?.version ?? 0)) continue;
     const patch = patchOf(current?.data ?? {}, data);
-    yield [`write version ${version}`, ...writes('kv.put', data), ...writes('kv.patch', patch)];
+    // A caller who may not read a secret with links has to end them.
+    const puts = [...writes('kv.put', data), ...writes('kv.put', data, { replaceLinks: true })];
+    yield [`write version ${version}`, ...puts, ...writes('kv.patch', patch)];
   }
   for (const old of previous) {
     const now = after.versions.find(({ version }) => version === old.version);
