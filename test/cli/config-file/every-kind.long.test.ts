@@ -67,6 +67,7 @@ it('an export of every kind, applied to an empty cluster, has no difference, and
   // These samples have only defaults.
   expect(missing).toEqual([
     'sys/config/protection',
+    'sys/config/vault-version',
     'sys/tenants/config',
     'pki/config/acme',
     'kmip/config',
