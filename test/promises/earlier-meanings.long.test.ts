@@ -176,17 +176,6 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
       );
   });
 
-  test('that guard an imported SSH CA warn until the upgrade is finished', async () => {
-    await using old = await nodeOf(V021);
-    await using node = await nodeOf(CURRENT, old);
-    await node.must(http('POST sys/mounts/ssh', { type: 'ssh' }));
-    const item = { importer: 'ssh.issuer', name: 'a', value: { isFromVault: true } };
-    const body = { mount: 'ssh', items: btoa(JSON.stringify({ items: [item] })) };
-    expect(await warned(node, 'sys/import/store', body)).toBe('200 0.2.1');
-    await node.must(command('operator finish-upgrade --yes'));
-    expect(await warned(node, 'sys/import/store', body)).toBe('200');
-  });
-
   test('that would miss a name with a slash warn until the upgrade is finished', async () => {
     await using old = await nodeOf(V021);
     await using node = await nodeOf(CURRENT, old);

@@ -102,7 +102,7 @@ test.for(RELEASES)(
   },
 );
 
-test('a connection that 0.2.0 stored with an unsupported protection can be changed, with a warning', async () => {
+test('a connection that 0.2.0 stored with an unsupported protection can be changed only by removing that', async () => {
   const program = programIn(await buildRelease('0b370333e'));
   await using cluster = await TestCluster.start({ voters: 1, program });
   const client = await cluster.client();
@@ -122,10 +122,7 @@ test('a connection that 0.2.0 stored with an unsupported protection can be chang
   for (const [name, connectionUrl] of urls) await put(name, { connectionUrl });
   await restartWith(cluster, cluster.node(1), programIn('.'));
   for (const [name, connectionUrl] of urls) {
-    for (const fields of [{ password: 'new' }, { connectionUrl, allowedRoles: ['a'] }])
-      expect((await put(name, fields)).warnings.join()).toContain('not supported');
-    await expect(
-      put(name, { connectionUrl: connectionUrl.replace('app', 'other') }),
-    ).rejects.toThrow('not supported');
+    await expect(put(name, { password: 'new' })).rejects.toThrow('not supported');
+    await put(name, { connectionUrl: connectionUrl.replace(/\?.*/, '') });
   }
 });

@@ -7,7 +7,7 @@ import { connect } from '../../src/client/index.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { buildRelease, programIn } from './build-release.ts';
 
-test('an older leader gets no name constraints, and a sealed node reports the chosen version', async () => {
+test('an older leader gets no name constraints, and a sealed node reports the newer version', async () => {
   const program = programIn(await buildRelease('480dad5ab'));
   const cluster = await TestCluster.start({ voters: 1, replicas: ['west'], program });
   const ca = await readFile(cluster.caFile, 'utf8');
@@ -34,11 +34,7 @@ test('an older leader gets no name constraints, and a sealed node reports the ch
   }
   expect(outcomes).toEqual([expect.stringContaining('Update all nodes first'), 'ok']);
 
-  await client.call('config.putVaultVersion', { version: '2.0.3' });
-  const { logFile, ready } = cluster.node(1);
-  await expect
-    .poll(() => readFile(logFile, 'utf8'), { timeout: 30_000 })
-    .toContain('Sealed nodes now report');
+  const { ready } = cluster.node(1);
   await client.call('seal.seal', {}, { address: ready.apiAddress });
   const [response] = await once(
     get(`https://${ready.apiAddress}/v1/sys/seal-status`, { ca }),

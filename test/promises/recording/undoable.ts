@@ -108,7 +108,9 @@ export async function storeReplacedState(node: RecordedNode): Promise<Undoable> 
     command('kv get secret/team/replaced', { token: 'replacedToken' }),
     decrypt('replaced/transit/decrypt/cards', 'ofReplaced'),
   ]);
-  const restore = command('operator snapshot restore --yes {folder}/earlier.snap');
+  const restore = command(
+    'operator snapshot restore --yes --no-carry-forward {folder}/earlier.snap',
+  );
   const id = (await newItem(node, [restore])).replace('state-', '');
   return { undo: command(`operator snapshot take-back ${id} --yes`), read };
 }
