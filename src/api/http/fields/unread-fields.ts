@@ -123,9 +123,8 @@ function snakeCase(name: string): string {
 
 /** Whether a value asks for nothing. Clients send such values for all fields that their user has not set. */
 function isEmpty(value: unknown): boolean {
-  return (
-    isBlank(value) || (typeof value !== 'object' && /^(?:0[smh]?|false)$/i.test(String(value)))
-  );
+  if (typeof value === 'string' && /^(?:0[smh]?|false)$/i.test(value)) return true;
+  return !value || isBlank(value);
 }
 
 function isBlank(value: unknown): boolean {
