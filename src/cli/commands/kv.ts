@@ -136,7 +136,7 @@ export const kvCommands: CommandTable = {
     print: async (cli, response, path) => {
       const field = cli.options.text('field');
       if (cli.format === 'env' || cli.format === 'shell')
-        (await import('../secret-files/export-file.ts')).printVariables(
+        await (await import('../secret-files/export-file.ts')).printVariables(
           cli,
           cli.format,
           path,

@@ -35,8 +35,7 @@ export async function exportFile(cli: Cli, typed: string): Promise<void> {
     },
   );
   if (options.flag('show-policy')) return;
-  const text = fileText(cli, name, secrets, format);
-  if (format === 'env' || format === 'shell') await warnOfRiskyNames(cli, secrets);
+  const text = await fileText(cli, name, secrets, format);
   if (to.kind === 'standard-output') return io.out(text);
   // A replaced file does not pass on its permissions, because others may have been able to read it.
   if (to.kind === 'file' && options.flag('force'))
@@ -47,28 +46,39 @@ export async function exportFile(cli: Cli, typed: string): Promise<void> {
 }
 
 /** Prints the response of `kv get` as variables. */
-export function printVariables(
+export async function printVariables(
   cli: Cli,
   format: 'env' | 'shell',
   path: string,
   { data, version }: ResponseOf<'kv.get'>,
-): void {
+): Promise<void> {
   if (cli.options.has('field')) throw usageError(`Choose one of --field and --format ${format}`);
   const fields =
     data === undefined ? missing(path, version?.version ?? 0) : membersOf(utf8Text(data));
-  cli.io.out(fileText(cli, path, [{ path: '', fields }], format));
+  cli.io.out(await fileText(cli, path, [{ path: '', fields }], format));
 }
 
 /** @throws StrongroomError `cli.cannot-export` */
-function fileText(
+async function fileText(
   cli: Cli,
   name: string,
   secrets: readonly FileSecret[],
   format: WriteFormat,
-): string {
+): Promise<string> {
   try {
-    const text = secretFileText(secrets, format);
+    if (format !== 'env' && format !== 'shell') return secretFileText(secrets, format);
+    const risky = await riskyNames(secrets);
+    const text = secretFileText(
+      format === 'shell' ? withoutFields(secrets, risky) : secrets,
+      format,
+    );
     if (format === 'env') cli.warn({ warnings: envWarnings(secrets) });
+    if (risky.size > 0) {
+      const skipped = format === 'shell' ? ', so they were left out' : '';
+      cli.warn({
+        warnings: [`these variables change how programs run${skipped}: ${[...risky].join(', ')}`],
+      });
+    }
     return text;
   } catch (error) {
     throw explained(name, error);
@@ -138,12 +148,23 @@ async function readFolder(
   return secrets.length > 0 ? secrets : missing(source.nameOf(''), 0);
 }
 
-/** Whoever can write a secret could otherwise run code unnoticed in the shell that loads it. */
-async function warnOfRiskyNames({ io }: Cli, secrets: readonly FileSecret[]): Promise<void> {
+/**
+ * Returns the fields with which a secret's writer could run code in the shell that loads it. Commands for a shell leave
+ * them out, as `run` does. A `.env` file retains them, because it is also a copy that can be imported again.
+ */
+async function riskyNames(secrets: readonly FileSecret[]): Promise<ReadonlySet<string>> {
   const { isRiskyName } = await import('../../delivery/run/index.ts');
-  const names = new Set(
+  return new Set(
     secrets.flatMap(({ fields }) => fields.map(({ name }) => name)).filter(isRiskyName),
   );
-  if (names.size > 0)
-    io.err(`Warning: these variables change how programs run: ${[...names].join(', ')}\n`);
+}
+
+function withoutFields(
+  secrets: readonly FileSecret[],
+  names: ReadonlySet<string>,
+): readonly FileSecret[] {
+  return secrets.map((secret) => ({
+    ...secret,
+    fields: secret.fields.filter(({ name }) => !names.has(name)),
+  }));
 }
