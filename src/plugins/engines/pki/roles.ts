@@ -21,7 +21,7 @@ import type { ReadIn } from './mount-records.ts';
 import { kinds } from './records.ts';
 import { type Role, roleDefaults, roleFields } from './role-fields.ts';
 import { roleRestrictions } from './role-restrictions.ts';
-import { unknownUsages } from './usages.ts';
+import { checkUsages, unknownUsages } from './usages.ts';
 
 const name = roleField;
 
@@ -106,6 +106,7 @@ export function checkRole(input: Role): Role {
   if (role.keyType !== 'any') keyPairTypeFor(role);
   if (![0, 256, 384, 512].includes(role.signatureBits))
     throw refused('signature_bits must be 256, 384 or 512');
+  checkUsages(role);
   for (const id of role.extKeyUsageOids)
     if (!isObjectId(id)) throw refused(`"${id}" in ext_key_usage_oids is not an object identifier`);
   for (const network of role.allowedIpSansCidr)

@@ -180,6 +180,28 @@ it('a certificate ends within max_ttl of its role, also when the request names a
   ]);
 });
 
+it.each([
+  { key_usage: 'DigitalSignatur' },
+  { ext_key_usage: 'CodeSignin', server_flag: false, client_flag: false },
+])('a misspelt usage never makes a certificate unrestricted: %j', async (usages) => {
+  const refusal = [expect.stringContaining('would allow every usage')];
+  expect((await pki.ask('POST pki/roles/misspelt', usages)).json.errors).toEqual(refusal);
+});
+
+it('an unknown usage is ignored beside a known one, and refused alone when signing', async () => {
+  const { json } = await pki.ask('POST pki/roles/narrow', { key_usage: 'DigitalSignature,Other' });
+  expect(json.warnings).toEqual([expect.stringContaining('"Other" is not known')]);
+  await pki.data('POST sys/mounts/requester', { type: 'pki' });
+  const { csr } = await pki.data('POST requester/intermediate/generate/internal', {
+    common_name: 'a.example.com',
+    key_type: 'ec',
+  });
+  for (const field of ['key_usage', 'ext_key_usage']) {
+    const signed = await pki.ask('POST pki/sign-verbatim', { csr, [field]: 'Other' });
+    expect(signed.json.errors).toEqual([expect.stringContaining('would allow every usage')]);
+  }
+});
+
 it('a date past max_ttl of the role is accepted with a warning by the profile vault-compat', async () => {
   await using lenient = await startPki(pkiEngine(undefined, { isLenient: true }));
   await lenient.data('POST pki/root/generate/internal', { common_name: 'R', ttl: '8760h' });
