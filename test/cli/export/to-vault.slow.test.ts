@@ -54,6 +54,17 @@ describe('export to-vault', { timeout: 240_000 }, () => {
     expect(await target.api.in('shop/eu').read('plain/key')).toEqual({ of: 'eu' });
   });
 
+  it('brings a stopped AI agent as a disabled entity', async () => {
+    const { id } = await source.api.write('identity/entity', { name: 'stopped' });
+    await source.api.write('agent-registry/register', { display_name: 'stopped', entity_id: id });
+    expect(await source.api.read('identity/entity/name/stopped')).not.toHaveProperty(
+      'stopped_agent',
+    );
+    await source.api.send('DELETE agent-registry/registration/display-name/stopped');
+    await source.run(command(''));
+    expect((await target.api.read('identity/entity/name/stopped')).disabled).toBe(true);
+  });
+
   it('continues a history, and replaces a different one only with --overwrite', async () => {
     const put = (node: Node, name: string, value: string) =>
       node.api.write(`secret/data/team/${name}`, { data: { value } });

@@ -5,6 +5,7 @@ import {
   type AliasRecord,
   type EntityRecord,
   identityKind,
+  isStoppedAgent,
 } from '../../identity/identity-records.ts';
 import { directGroups, groupsAbove } from '../../identity/known-identity.ts';
 import type { MessageOf } from '../../plugin/messages/message.ts';
@@ -102,6 +103,7 @@ export function describeEntity({ storage, namespace }: ReadContext, record: Enti
     policies,
     metadata,
     disabled,
+    stoppedAgent: isStoppedAgent(record),
     mergedIds,
     createdAtMs,
     updatedAtMs,

@@ -137,6 +137,12 @@ export const entity = message(
     namespaceId,
     createdAtMs,
     updatedAtMs,
+    stoppedAgent: {
+      type: 'bool',
+      since: '0.5.0',
+      httpUnset: 'left-out',
+      about: 'Whether it is refused because its registration as an AI agent was deleted',
+    },
   },
   ({ directGroupIds, inheritedGroupIds }) => ({
     group_ids: [directGroupIds, inheritedGroupIds].flat(),

@@ -181,7 +181,10 @@ export class Access {
     if (kind === 'entity')
       return {
         ...common,
-        disabled: response['disabled'] || this.limited.has(text(response['id'])),
+        disabled:
+          response['disabled'] ||
+          response['stopped_agent'] ||
+          this.limited.has(text(response['id'])),
       };
     // The entities of an external group follow from logins.
     const entities = type === 'external' ? [] : this.#pathsOf(response['member_entity_ids']);
