@@ -144,6 +144,16 @@ it('settings without an effect give a warning, and unsupported ones are refused'
   expect(() => podPatch(pod({ [`${P}agent-inject`]: 'perhaps' }), settings)).toThrow('"true"');
 });
 
+it.each([
+  ['agent-inject-container', 'agent-inject-containers'],
+  ['agent-inject-perm-DB', 'agent-inject-perms'],
+  ['agent-inject-secrets-other', 'agent-inject-secret'],
+  ['namepsace', 'namespace'],
+])('the misspelt annotation %s is refused', (name, meant) => {
+  const misspelt = pod({ ...wanting, [`${P}${name}`]: 'app' });
+  expect(() => podPatch(misspelt, settings)).toThrow(`Did you mean ${meant}?`);
+});
+
 it.each(['0400', '0440'])('a pod with the mode %s and an unknown user gets a warning', (mode) => {
   const annotations = { ...wanting, [`${P}agent-inject-perms-DB`]: mode };
   expect(podPatch(pod(annotations), settings)?.warnings).toEqual([

@@ -1,5 +1,6 @@
 import {
   type Consistency,
+  editDistance,
   errorMessage,
   parseConsistency,
   StrongroomError,
@@ -95,8 +96,20 @@ const UNMET: Readonly<Record<string, string>> = {
   'agent-configmap':
     'custom configurations are not supported: use annotations, or run an agent as a container of the pod',
 };
-const OF_FILE =
-  /^(?:agent-inject-(?:secret|template|template-file|file|command|perms)|agent-template-(?:left|right)-delim|secret-volume-path|error-on-missing-key|preserve-secret-case)-(.+)$/;
+/** Settings of one file, whose name follows after a hyphen. */
+const OF_FILE = [
+  'agent-inject-secret',
+  'agent-inject-template',
+  'agent-inject-template-file',
+  'agent-inject-file',
+  'agent-inject-command',
+  'agent-inject-perms',
+  'agent-template-left-delim',
+  'agent-template-right-delim',
+  'secret-volume-path',
+  'error-on-missing-key',
+  'preserve-secret-case',
+];
 const KNOWN = new Set([
   'agent-inject',
   'agent-inject-status',
@@ -152,6 +165,7 @@ export function readPodSettings(
   const text = (name: string) => annotated.get(name) || undefined;
   for (const [name, why] of Object.entries(UNMET))
     if (text(name) !== undefined) throw annotationInvalid(name, why);
+  for (const name of annotated.keys()) refuseNearMiss(name);
   const usualForm = text('agent-inject-default-template') ?? 'map';
   if (usualForm !== 'map' && usualForm !== 'json')
     throw annotationInvalid('agent-inject-default-template', 'write "map" or "json"');
@@ -236,9 +250,27 @@ function filesIn(annotated: ReadonlyMap<string, string>): readonly WantedFile[] 
   });
 }
 
+function isKnown(name: string): boolean {
+  return KNOWN.has(name) || OF_FILE.some((setting) => name.startsWith(`${setting}-`));
+}
+
+/**
+ * Refuses a name that is one slip away from a known one. Nobody sees a warning about the pod of a Deployment, and without
+ * `agent-inject-containers`, for example, every container gets the secrets.
+ */
+function refuseNearMiss(name: string): void {
+  if (isKnown(name) || name in IDLE) return;
+  const words = name.split('-');
+  const beginnings = words.map((_, at) => words.slice(0, at).join('-'));
+  const meant =
+    [...KNOWN].find((known) => editDistance(name, known) === 1) ??
+    OF_FILE.find((setting) => beginnings.some((start) => editDistance(start, setting) === 1));
+  if (meant !== undefined) throw annotationInvalid(name, `it is unknown. Did you mean ${meant}?`);
+}
+
 function warningsIn(annotated: ReadonlyMap<string, string>): readonly string[] {
   return [...annotated.keys()]
-    .filter((name) => !KNOWN.has(name) && !OF_FILE.test(name))
+    .filter((name) => !isKnown(name))
     .map((name) => `${PREFIX}${name} has no effect: ${IDLE[name] ?? 'unknown setting'}`);
 }
 
