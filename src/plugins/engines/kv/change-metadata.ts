@@ -75,18 +75,12 @@ export function changeMetadata(
     warnings: [
       ...(isOverruled ? [CAS_OVERRULED] : []),
       ...(retainsMarks ? [MARKS_RETAINED] : []),
-      ...(Object.keys(custom?.entries ?? {}).some(isMisspeltKey) ? [KEY_MISSPELT] : []),
       ...markWarnings(context, request, before),
     ],
   };
 }
 
 const MARKS_RETAINED = `"${ENVIRONMENT_FIELDS}" was not removed, because it protects fields from promotions. To remove it, set it and any keys that continue it to ""`;
-const KEY_MISSPELT = `Only the key "${ENVIRONMENT_FIELDS}" protects fields from promotions, so check the spelling of yours`;
-
-function isMisspeltKey(key: string): boolean {
-  return !isMarksKey(key) && /^env[a-z]*[-_ ]?fields?$/i.test(key);
-}
 
 /** Warns of marks that match no field, if the caller may see the names of the fields. */
 function markWarnings(

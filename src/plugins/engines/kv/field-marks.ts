@@ -1,3 +1,5 @@
+import { editDistance } from '../../../lib/index.ts';
+
 /** The key of the custom metadata that lists the fields of one environment. */
 export const ENVIRONMENT_FIELDS = 'environment_fields';
 /** The key that lists the fields which other environments may lack. */
@@ -6,6 +8,13 @@ export const OPTIONAL_FIELDS = 'optional_fields';
 /** Values are short, so further keys such as `environment_fields_2` continue the list. */
 export function isMarksKey(key: string): boolean {
   return key.startsWith(ENVIRONMENT_FIELDS);
+}
+
+/** Whether a key resembles `environment_fields`, but marks nothing. */
+export function isMisspeltMarksKey(key: string): boolean {
+  if (isMarksKey(key)) return false;
+  const name = key.toLowerCase().replace(/[-_]\d+$/, '');
+  return /^env[a-z]*[-_ ]?fields?$/.test(name) || editDistance(name, ENVIRONMENT_FIELDS) <= 1;
 }
 
 export function environmentMarks(

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type ReadContext } from '../../../../vault/index.ts';
 import { comparableText } from '../comparable-text.ts';
+import { ENVIRONMENT_FIELDS, isMisspeltMarksKey } from '../field-marks.ts';
 import { MAX_VERSIONS_MAX } from '../guarded/index.ts';
 import { WHOLE } from '../links/declaration.ts';
 import { byText, type Environment } from './environment.ts';
@@ -50,13 +51,23 @@ export async function planPromotion(
     const action = actionFor(source, target, field, isBlind);
     return action === undefined ? [] : [{ name: field, action }];
   });
-  const why = fields.some(isWrite) ? obstacleTo(source, target) : undefined;
+  const why = fields.some(isWrite)
+    ? (misspeltMarks({ source, target }) ?? obstacleTo(source, target))
+    : undefined;
   if (why !== undefined) return { kind: 'blocked', code: 'kv.promotion-blocked', why };
   return { kind: 'planned', source, target, fields, isBlind, check: checkOf(source, target) };
 }
 
 export function isWrite({ action }: { readonly action: string }): boolean {
   return action !== 'keep' && action !== 'omit';
+}
+
+/** Custom metadata may have any key, so a misspelt one is refused only here, where it would let a value through. */
+function misspeltMarks(sides: Readonly<Record<string, SecretFields>>): string | undefined {
+  for (const [side, { record }] of Object.entries(sides))
+    if (Object.keys(record?.customMetadata ?? {}).some(isMisspeltMarksKey))
+      return `a key in the custom metadata of the ${side} resembles "${ENVIRONMENT_FIELDS}", but protects no field: rename it`;
+  return undefined;
 }
 
 function actionFor(

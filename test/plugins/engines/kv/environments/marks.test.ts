@@ -3,7 +3,7 @@ import { type HttpVault, startHttpVault, warningOf } from '../../../../api/http/
 import { rule, secretsOf } from './shop.ts';
 
 let http: HttpVault;
-const { at, put, mark, preview } = secretsOf(() => http.vault);
+const { at, put, mark, planned, preview } = secretsOf(() => http.vault);
 beforeAll(async () => {
   http = await startHttpVault();
   await put('app', { DB: 'prod' });
@@ -37,8 +37,22 @@ it('a misspelt mark is reported only to a caller who may see the fields', async 
   expect(warningOf(await replace(entries))).toMatch(/have: "BD"$/);
   const token = await http.vault.tokenWith(rule('metadata/app', 'update'));
   expect(warningOf(await replace(entries, { 'x-vault-token': token }))).toBe('');
-  expect(warningOf(await replace({ 'environment-fields': 'DB' }))).toContain('spelling');
 });
+
+it.each(['environment-fields', 'environment_feilds_2'])(
+  'the misspelt key %s blocks promotions',
+  async (key) => {
+    await put(`${key}/prod`, { DB: 'prod' });
+    await put('test', { DB: 'test' });
+    const request = await planned('test', `${key}/prod`);
+    await http.vault.call('kv.putMetadata', {
+      ...at(`${key}/prod`),
+      customMetadata: { entries: { [key]: 'DB' } },
+    });
+    await expect(http.vault.call('kv.promote', request)).rejects.toThrow('target resembles');
+    expect(JSON.stringify(await preview(`${key}/prod`, 'test'))).toContain('source resembles');
+  },
+);
 
 it('a long list continues under further keys', async () => {
   const refused = await replace({ environment_fields: 'A'.repeat(513) });
