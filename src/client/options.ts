@@ -5,6 +5,7 @@ import {
   type OnNotice,
   parseConsistency,
   type Random,
+  refuseEmptyCa,
   reportNotice,
   type StrongroomError,
   SystemRandom,
@@ -121,8 +122,7 @@ export function settingsFrom(
   token: () => string | undefined = () => options.token,
 ): ClientSettings {
   const { ca, caFile, consistency, onNotice } = options;
-  if (options.ca === '' && options.insecurePlaintext !== true)
-    process.emitWarning('The option "ca" is empty, so the client trusts the CAs of the system');
+  if (caFile === undefined && options.insecurePlaintext !== true) refuseEmptyCa(ca);
   return {
     ca: caFile === undefined ? ca : new CaFile(caFile, ca ? [ca] : undefined),
     serverName: options.serverName,

@@ -3,6 +3,7 @@
  * CAs, and key shares are returned unencrypted. So a file that turns a protection on must have content.
  */
 import { readFileSync } from 'node:fs';
+import { invalidRequest } from './errors/strongroom-error.ts';
 import { savedLines } from './saved-text.ts';
 
 /** Says why a file's text has no content; undefined if it has some. Not for passwords, which may begin with "#". */
@@ -18,4 +19,12 @@ export function readCaFile(path: string): string {
   const fault = blankFault(text);
   if (fault !== undefined) throw new Error(`${path} has no certificate, because ${fault}`);
   return text;
+}
+
+/** Refuses the option `ca` of a client if it was read from an empty file. @throws StrongroomError `request.invalid` */
+export function refuseEmptyCa(ca: string | undefined): void {
+  if (ca === '')
+    throw invalidRequest(
+      'The option "ca" is empty: set the CA of the vault, or omit it to trust the CAs of the system',
+    );
 }

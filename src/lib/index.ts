@@ -9,7 +9,7 @@ export { answerHalfOpen } from './answer-half-open.ts';
 export { type Backoff, backoffMs, spreadBackoffMs } from './backoff.ts';
 export { base32, fromBase32 } from './base32.ts';
 export { bytesOfBase64 } from './base64.ts';
-export { blankFault, readCaFile } from './blank-file.ts';
+export { blankFault, readCaFile, refuseEmptyCa } from './blank-file.ts';
 export type { Branded } from './brand.ts';
 export { ByteReader, CodecError, NewerFormatError, readU32, readU64 } from './byte-reader.ts';
 export { ByteSlab } from './byte-slab.ts';

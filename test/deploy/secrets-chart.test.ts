@@ -30,6 +30,16 @@ describe('the chart that brings secrets to pods', () => {
     }
   });
 
+  it('names a CA file only if there is a CA, because an empty file is refused', () => {
+    const without = renderedChart({
+      ...values,
+      vault: { ...values.vault, ca: '' },
+      csi: { ...values.csi, enabled: true },
+    });
+    expect(JSON.stringify(without)).not.toContain('STRONGROOM_CACERT');
+    expect(JSON.stringify(all).match(/STRONGROOM_CACERT/g)).toHaveLength(3);
+  });
+
   it('puts all namespaced objects into the namespace of the release', () => {
     const wrong = all.filter(({ kind, metadata }) => {
       const isNamespaced = builtInKinds.find((one) => one.kind === kind)?.isNamespaced === true;

@@ -5,6 +5,8 @@ import { pgpKey } from '../../src/api/http/vault-api/ceremonies.ts';
 import { pgpKeyIn } from '../../src/cli/vault-compat/pgp-keys.ts';
 import { withEnvironment } from '../../src/client/environment.ts';
 import { connectionIn } from '../../src/client/functions/connection.ts';
+import { openSecrets } from '../../src/client/functions/function-secrets.ts';
+import { settingsFrom } from '../../src/client/options.ts';
 import { caAt } from '../../src/delivery/agent/config/connection-config.ts';
 import { blankFault } from '../../src/lib/index.ts';
 import { addressOf } from '../../src/server/audit/audit-targets.ts';
@@ -79,9 +81,26 @@ it.each([
   }
 });
 
-it('a setting from an empty file gets a warning', async () => {
-  const args = ['write', 'db/config/a', `tls_ca=@${fileWith('')}`];
-  const { status, err } = await run(args, { 'PUT db/config/a': {} }, { env });
-  expect(err).toContain('Warning: tls_ca is empty');
-  expect(status).toBe(0);
+it('a setting from an empty file is refused, but an empty value can be named', async () => {
+  const write = (value: string) =>
+    run(['write', 'db/config/a', `tls_ca=${value}`], { 'PUT db/config/a': {} }, { env });
+  expect(await write(`@${fileWith('')}`)).toMatchObject({
+    status: 1,
+    err: expect.stringContaining('tls_ca is empty'),
+    calls: [],
+  });
+  expect((await write('')).status).toBe(0);
+});
+
+it('a field of a secret can be the copy of an empty file', async () => {
+  const args = ['kv', 'put', 'secret/a', `note=@${fileWith('')}`];
+  const { calls } = await run(args, { 'kv.put': {} }, { env });
+  expect(calls.map(([name]) => name)).toContain('kv.put');
+});
+
+it('an empty text is no CA for the client libraries', () => {
+  const options = { addresses: ['127.0.0.1:1'], ca: '' };
+  expect(() => settingsFrom(options)).toThrow('"ca" is empty');
+  expect(() => openSecrets(options)).toThrow('"ca" is empty');
+  expect(settingsFrom({ ...options, insecurePlaintext: true }).insecurePlaintext).toBe(true);
 });

@@ -181,10 +181,7 @@ async function monitoredPortsOf(cli: Cli) {
 
 /** The address and CA of the vault, from the same settings as for all commands. */
 function vaultOf({ io, options }: Cli): VaultHttpOptions {
-  // Without `vault.ca`, the chart mounts an empty file, which suits a vault with a public certificate.
-  const target = resolveTarget(io, options, { allowsEmptyCa: true });
-  if (target.ca === '')
-    io.err('Warning: the CA file is empty, so the CAs of the system are trusted\n');
+  const target = resolveTarget(io, options);
   return {
     addresses: httpAddresses(target),
     ca: target.ca || undefined,

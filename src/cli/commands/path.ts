@@ -163,6 +163,8 @@ async function write(
   path: string,
   data: readonly string[],
 ): Promise<void> {
-  const body = stringifyExactly(await readKeyValues(data, cli.io, isAboutLogins(path)));
+  const body = stringifyExactly(
+    await readKeyValues(data, cli.io, { isTyped: isAboutLogins(path) }),
+  );
   printEnvelope(cli, await sendPathRequest(cli, { method, path, body }), 'Done.');
 }

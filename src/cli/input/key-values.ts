@@ -5,20 +5,26 @@ import { readTextFile } from './secret-text.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
+interface KeyValueOptions {
+  /** The values are passwords and names, so a piped one loses its final line break. */
+  readonly isTyped?: boolean;
+  /** The values are the fields of a secret, which may be the copy of an empty file. */
+  readonly isSecret?: boolean;
+  /** Parses a lone `-` or `@file`. */
+  readonly parseWhole?: (text: string, source: string) => JsonObject | Promise<JsonObject>;
+}
+
 /**
  * Reads the data of a secret like `vault kv put`. `key=@file` and `key=-` read the value from a file or standard input.
  * A terminal does not show what is typed. `key=\@x` is the text `@x`, and `key=\-` the text `-`. A lone `-` or `@file`
  * is a whole JSON object. A repeated key makes a list.
  *
- * @param isTyped the values are passwords and names, so a piped one loses its final line break.
- * @param parseWhole parses a lone `-` or `@file`.
  * @throws StrongroomError `cli.usage`, naming the key and never the value.
  */
 export async function readKeyValues(
   args: readonly string[],
   io: Pick<CliIo, 'readStdin' | 'askHiddenText' | 'err'>,
-  isTyped = false,
-  parseWhole: (text: string, source: string) => JsonObject | Promise<JsonObject> = parseObject,
+  { isTyped = false, isSecret = false, parseWhole = parseObject }: KeyValueOptions = {},
 ): Promise<JsonObject> {
   const out: Record<string, unknown> = Object.create(null);
   const seen = new Set<string>();
@@ -47,11 +53,12 @@ export async function readKeyValues(
       written === '-'
         ? ((await io.askHiddenText(`${key} (hidden): `)) ?? (await stdin()))
         : textOfValue(written, io);
-    // For most settings, such as a CA or a list of networks, an empty value lifts the restriction.
-    if ((written === '-' || written.startsWith('@')) && value.trim() === '')
-      io.err(
-        `Warning: ${key} is empty, because ${written.slice(1) || 'standard input'} has no content\n`,
-      );
+    if ((written === '-' || written.startsWith('@')) && value.trim() === '') {
+      const why = `${key} is empty, because ${written.slice(1) || 'standard input'} has no content`;
+      // A failed command leaves an empty file, and an empty CA or list of networks lifts the restriction.
+      if (!isSecret) throw usageError(`${why}. If you mean that, write ${key}=""`);
+      io.err(`Warning: ${why}\n`);
+    }
     const meant = isTyped ? typedLine(value) : value;
     out[key] = seen.has(key) ? [out[key], meant].flat() : meant;
     seen.add(key);

@@ -18,7 +18,7 @@ import { readTextFile } from './secret-text.ts';
 
 /** Like `readKeyValues`, but a whole file can also be `.env`, YAML, or the output of `kv get`. */
 export function readSecretData(args: readonly string[], io: CliIo): Promise<JsonObject> {
-  return readKeyValues(args, io, false, (text, source) =>
+  const parseWhole = (text: string, source: string) =>
     fromFile(source, async () => {
       const format = detectFormat(source, text) ?? 'json';
       if (format !== 'json') {
@@ -31,8 +31,8 @@ export function readSecretData(args: readonly string[], io: CliIo): Promise<Json
       if (fields === undefined) return whole;
       printNotes(io, source, [RESPONSE_NOTE]);
       return parseExactly(jsonOf(fields)) as JsonObject;
-    }),
-  );
+    });
+  return readKeyValues(args, io, { isSecret: true, parseWhole });
 }
 
 /** Reads the file of an import. "-" is standard input. @throws StrongroomError `cli.invalid-file` */

@@ -33,7 +33,7 @@ export function tokenFile(io: CliIo): string | undefined {
  *
  * @throws StrongroomError `cli.usage`, `cli.file-unreadable`
  */
-export function resolveTarget(io: CliIo, options: Options, { allowsEmptyCa = false } = {}): Target {
+export function resolveTarget(io: CliIo, options: Options): Target {
   const environment = (name: string) => {
     const value = io.env[`STRONGROOM_${name}`];
     return value === undefined || value === '' ? undefined : value;
@@ -46,7 +46,7 @@ export function resolveTarget(io: CliIo, options: Options, { allowsEmptyCa = fal
     ['1', 'true'].includes(environment('INSECURE_PLAINTEXT') ?? '');
   if (!insecure && parsed.some((address) => address.scheme === 'http'))
     throw usageError(`Cannot use ${written}: an address without TLS needs --insecure-plaintext`);
-  const readCa = insecure || allowsEmptyCa ? readLines : readRequiredLines;
+  const readCa = insecure ? readLines : readRequiredLines;
   const pem = caFile === undefined ? undefined : readCa(caFile);
   const addresses = parsed.map((address) => address.address);
   const urls = httpAddresses({ addresses, insecurePlaintext: insecure });

@@ -93,10 +93,13 @@ export function countArgs(args: readonly string[], least: number, most: number =
 }
 
 /** Parses the arguments after the path, such as "key=value". @throws StrongroomError `cli.usage` */
-export async function dataOfArgs({ args, io }: VaultCall): Promise<JsonObject> {
+export async function dataOfArgs(
+  { args, io }: VaultCall,
+  { isSecret = false } = {},
+): Promise<JsonObject> {
   try {
     const [path = '', ...data] = args;
-    return await readKeyValues(data, io, isAboutLogins(trimSlashes(path)));
+    return await readKeyValues(data, io, { isTyped: isAboutLogins(trimSlashes(path)), isSecret });
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
     throw usageError(`Failed to parse K=V data: ${error.message}`);

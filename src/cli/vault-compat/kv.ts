@@ -46,7 +46,7 @@ export async function getSecret(c: VaultCall<'mount' | 'version' | 'field'>): Pr
 }
 
 export async function putSecret(c: VaultCall<'mount' | 'cas'>): Promise<void> {
-  const data = await dataOfArgs(c);
+  const data = await dataOfArgs(c, { isSecret: true });
   if (Object.keys(data).length === 0) throw usageError('Must supply data');
   const secret = await locate(c);
   await writeSecret(
@@ -60,7 +60,10 @@ export async function putSecret(c: VaultCall<'mount' | 'cas'>): Promise<void> {
 export async function patchSecret(
   c: VaultCall<'mount' | 'cas' | 'remove-data' | 'method'>,
 ): Promise<void> {
-  const data = { ...(await dataOfArgs(c)), ...removalOf(c.options.list('remove-data')) };
+  const data = {
+    ...(await dataOfArgs(c, { isSecret: true })),
+    ...removalOf(c.options.list('remove-data')),
+  };
   if (Object.keys(data).length === 0) throw usageError('Must supply data');
   const secret = await locate(c);
   if (!secret.isVersioned) throw new CommandFailure('K/V engine mount must be version 2 for patch');

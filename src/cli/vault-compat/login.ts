@@ -101,7 +101,9 @@ async function ownToken(c: VaultCall): Promise<http.Envelope> {
 
 async function byMethod(c: VaultCall<'path'>, method: string) {
   const mount = trimSlashes(c.options.text('path') ?? method);
-  const { username, ...data }: Record<string, unknown> = await readKeyValues(c.args, c.io, true);
+  const { username, ...data }: Record<string, unknown> = await readKeyValues(c.args, c.io, {
+    isTyped: true,
+  });
   if (method === 'oidc') return await byBrowser(c, mount, data);
   if (method === 'github')
     data['token'] ??=

@@ -1,3 +1,4 @@
+import { refuseEmptyCa } from '../../lib/index.ts';
 import { requireResponse, type VaultResponse } from '../vault-http/index.ts';
 import { CachedResponses } from './cached-responses.ts';
 import { addressesIn, connectionIn } from './connection.ts';
@@ -42,6 +43,7 @@ export interface FunctionSecrets extends Disposable {
 
 /** Creates the client for a function's secrets. Sends nothing yet. */
 export function openSecrets(options: SecretsOptions = {}): FunctionSecrets {
+  refuseEmptyCa(options.ca);
   const usual = connectionIn(process.env);
   const { addresses, refreshMs = REFRESH_MS, offlineMs = 0, paths = [], ...input } = options;
   const session = new VaultSession({

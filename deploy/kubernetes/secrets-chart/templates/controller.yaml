@@ -177,7 +177,9 @@ spec:
             {{- if .Values.vault.consistency }}
             - { name: STRONGROOM_CONSISTENCY, value: {{ .Values.vault.consistency | quote }} }
             {{- end }}
+            {{- if .Values.vault.ca }}
             - { name: STRONGROOM_CACERT, value: /etc/strongroom/ca.pem }
+            {{- end }}
           ports:
             - { name: metrics, containerPort: 8202 }
           resources: { requests: { cpu: 10m, memory: 64Mi }, limits: { memory: 256Mi } }

@@ -68,7 +68,9 @@ spec:
             {{- if .Values.vault.consistency }}
             - { name: STRONGROOM_CONSISTENCY, value: {{ .Values.vault.consistency | quote }} }
             {{- end }}
+            {{- if .Values.vault.ca }}
             - { name: STRONGROOM_CACERT, value: /etc/strongroom/ca.pem }
+            {{- end }}
             - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
           ports:
             - { name: metrics, containerPort: 8202 }

@@ -123,7 +123,9 @@ spec:
             {{- if .Values.vault.consistency }}
             - { name: STRONGROOM_CONSISTENCY, value: {{ .Values.vault.consistency | quote }} }
             {{- end }}
+            {{- if .Values.vault.ca }}
             - { name: STRONGROOM_CACERT, value: /etc/strongroom/ca.pem }
+            {{- end }}
           ports:
             - containerPort: 8443
           readinessProbe:
