@@ -134,6 +134,10 @@ it('another CI machine gets its secrets with its AppRole', async () => {
   await vault.ask('POST auth/approle/role/shop', { token_policies: 'shop' });
   await vault.ask('POST auth/approle/role/shop/role-id', { role_id: 'shop-runner' });
   const { json } = await vault.ask('POST auth/approle/role/shop/secret-id');
-  const { out, err } = await job(sample('shell.sh'), {}, json.data.secret_id);
+  const script = sample('shell.sh').replace('vault.example:8200', vault.address);
+  const { out, err } = await job(script, {}, json.data.secret_id);
   expect({ out, err }).toEqual({ out: 'test as app with hunter2-canary, token: \n', err: '' });
+  // Only the machine may say where its secret id goes.
+  const refused = await job(sample('shell.sh').replace(/ STRONGROOM_ADDR=\S+/, ''), {}, 'any');
+  expect(refused.err).toContain('you have not logged in there');
 });

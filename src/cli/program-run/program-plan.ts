@@ -1,5 +1,6 @@
 import {
   findRunFile,
+  hasJobIdentity,
   type LoginSettings,
   type RunSettings,
   readRunFile,
@@ -41,12 +42,14 @@ export function programPlan(
   const env = { ...io.env, ...fromFile };
   env['STRONGROOM_CONSISTENCY'] = options.text('consistency') ?? env['STRONGROOM_CONSISTENCY'];
   const target = resolveTarget({ ...io, env }, options);
-  if ('STRONGROOM_ADDR' in fromFile) requireOwnCluster(io, target, 'STRONGROOM_CACERT' in fromFile);
+  const login = loginFlags.length > 0 ? loginOf(loginFlags) : file?.login;
+  if ('STRONGROOM_ADDR' in fromFile && hasOwnCredential(io, target, login))
+    requireOwnCluster(io, target, 'STRONGROOM_CACERT' in fromFile);
   return {
     command,
     args,
     target,
-    login: loginFlags.length > 0 ? loginOf(loginFlags) : file?.login,
+    login,
     isLoginExplicit: loginFlags.length > 0,
     connection: Object.fromEntries(
       [
@@ -60,15 +63,19 @@ export function programPlan(
 }
 
 /**
- * Lets a project name the cluster only for a user who has no token, or has logged in there. Withholding the token would
- * not be enough, because the project's `login` can name any variable or file as its credential.
- *
- * @throws StrongroomError `cli.usage`
+ * Whether the project's address could get a credential of the user. A `login` counts, because it can name any variable or
+ * file. It doesn't in a CI job, whose identity is the project's own.
  */
+function hasOwnCredential(io: CliIo, target: Target, login: LoginSettings | undefined): boolean {
+  if (storedToken(io) !== undefined || target.token !== undefined) return true;
+  const isJob = hasJobIdentity(io.env) || io.env['GITHUB_ACTIONS'] === 'true';
+  return login !== undefined && !isJob;
+}
+
+/** Lets a project name only the cluster that has issued the token in use. @throws StrongroomError `cli.usage` */
 function requireOwnCluster(io: CliIo, target: Target, isCaOfProject: boolean): void {
-  const stored = storedToken(io);
-  if (stored === undefined && target.token === undefined) return;
-  const issuer = stored === undefined ? undefined : storedIssuer(tokenFile(io) ?? '', stored);
+  const { token } = target;
+  const issuer = token === undefined ? undefined : storedIssuer(tokenFile(io) ?? '', token);
   const ca = isCaOfProject ? caText(target.ca) : undefined;
   if (issuer !== undefined && isIssuerAt(issuer, httpAddresses(target), ca)) return;
   throw usageError(

@@ -22,7 +22,7 @@ export function refuseWebPage(
     BROWSER.test(headers['user-agent'] ?? '');
   if (isBrowser)
     throw new StrongroomError('auth.permission-denied', 'This proxy does not serve web pages');
-  const host = (headers.host ?? '').replace(/:\d*$/, '').toLowerCase();
+  const host = (headers.host ?? '').replace(/\.?(?::\d*)?$/, '').toLowerCase();
   if (hosts === 'any' || NOT_PUBLIC.test(host) || hosts.includes(host)) return;
   throw new StrongroomError(
     'auth.permission-denied',

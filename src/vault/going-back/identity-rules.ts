@@ -176,12 +176,12 @@ function narrowedEntity(
     // A membership that an auth method has reported is valid only under the group's alias of that time.
     ({ group, name }) => `${group} ${name}`,
   );
-  const { agent, agentUntilMs } = source.id === target.id ? source : target;
+  const { agent, agentUntilMs, releasedFromMs } = source.id === target.id ? source : target;
   const { agent: _, ...rest } = target;
   return {
     ...rest,
     ...(agent && { agent }),
-    ...(agentUntilMs !== undefined && { agentUntilMs }),
+    ...(agentUntilMs !== undefined && { agentUntilMs, releasedFromMs }),
     disabled,
     aliases,
     metadata: narrowedMetadata(source.metadata, target.metadata),

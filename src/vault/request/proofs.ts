@@ -128,10 +128,9 @@ export class Proofs {
   ): Promise<boolean> {
     using storage = this.#storage.view({ tenant: tenantOf(namespace), signal });
     for (const uuid of [namespace.uuid, ...namespacesAbove(storage, namespace)])
-      for await (const mount of mountsWithDeleted(storage, uuid)) {
-        const engine = this.#engines.find(({ type }) => type === mount.type);
-        if (await engine?.hasRevoked?.({ storage, mount }, certificates)) return true;
-      }
+      for (const engine of this.#engines.filter((one) => one.hasRevoked !== undefined))
+        for await (const mount of mountsWithDeleted(storage, uuid, engine.type))
+          if (await engine.hasRevoked?.({ storage, mount }, certificates)) return true;
     return false;
   }
 

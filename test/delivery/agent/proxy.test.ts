@@ -223,7 +223,15 @@ describe('a proxy', () => {
       listener "tcp" { address = "127.0.0.1:${port}" tls_disable = true allowed_hosts = ["agent.example.org"] }`);
     const statusWith = async (headers: Readonly<Record<string, string>>) =>
       (await ask(port, 'GET /v1/auth/token/lookup-self', headers)).status;
-    for (const host of ['127.0.0.1', '[::1]', 'localhost', 'agent', 'a.b.svc', 'Agent.example.org'])
+    for (const host of [
+      '127.0.0.1',
+      '[::1]',
+      'localhost',
+      'agent',
+      'a.b.svc',
+      'a.local.',
+      'Agent.example.org',
+    ])
       expect(await statusWith({ host: `${host}:${port}` })).toBe(200);
     expect((await fetch(`http://127.0.0.1:${port}/v1/auth/token/lookup-self`)).status).toBe(200);
     for (const headers of [

@@ -51,6 +51,7 @@ export function heldBy(
   const kind = databases.kindOf(plugin);
   // With `mongodb+srv`, the same name stands for other hosts, so it counts as another driver.
   const { kind: driver = plugin, tls = 'disable' } = kind.clientSettings?.(details) ?? {};
+  const withholds = kind.withholdsPasswords?.(details) === true;
   const inAddress = passwordInAddress(kind, details, request);
   const settings = Object.entries(details.external?.settings ?? {});
   return {
@@ -67,9 +68,9 @@ export function heldBy(
       username: root?.login.username,
       settings: Object.fromEntries(settings.filter(([name]) => !HARMLESS.includes(name))),
     },
-    // Withholding passwords protects them better than any mode without verification.
-    tlsMode: kind.withholdsPasswords?.(details)
-      ? TLS_MODES.indexOf('require') + 0.5
+    // Withheld passwords go only to a verified server. Without its own CA, that includes the server's name.
+    tlsMode: withholds
+      ? TLS_MODES.indexOf(details.tlsCa === '' ? 'verify-ca' : 'require') + 0.5
       : TLS_MODES.indexOf(tls),
     refusesPlaintext:
       TLS_MODES.indexOf(tls) >= TLS_MODES.indexOf('require') &&
@@ -78,7 +79,7 @@ export function heldBy(
     ca:
       (driver === 'redis' && details.caCert) ||
       details.tlsCa ||
-      (tls.startsWith('verify') ? '' : null),
+      (withholds || tls.startsWith('verify') ? '' : null),
   };
 }
 

@@ -10,8 +10,9 @@ export async function hasRevoked(at: ListIn, chain: readonly Uint8Array[]): Prom
   const certificates = chain.map((der) => readCertificate(der));
   const listed = certificates.filter(({ serial }) => revocationOf(at, serial) !== undefined);
   const issuers = await allIssuers(at).catch((error: unknown) => {
-    // A seal-wrapped mount without its HSM must not stop logins with the certificates of other CAs.
-    rethrowUnless(error, ['seal.wrap-unavailable']);
+    // A mount that is damaged, or lacks its HSM, must not stop logins with the certificates of other CAs.
+    if (listed.length > 0) throw error;
+    rethrowUnless(error, ['seal.wrap-unavailable', 'barrier.tampered']);
     return [];
   });
   const revoked = issuers.flatMap(({ record, certificate }) =>

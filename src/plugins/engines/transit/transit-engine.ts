@@ -120,8 +120,7 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
 
 /** Binds the approved changes of a key to its versions and settings at the time of the request. */
 function boundToVersions(operation: Operation): Operation {
-  if (!operation.pathTemplate.startsWith(keys.path) && operation.name !== 'transit.restoreKey')
-    return operation;
+  if (!operation.pathTemplate.startsWith(keys.path)) return operation;
   return {
     ...operation,
     requireAsApproved(storage, mount, { name }, revision) {

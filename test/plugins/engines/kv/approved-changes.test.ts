@@ -144,6 +144,15 @@ describe('a request for approval', () => {
     expect(await apply(await approved(operation, write(1)))).toBe('ok');
   });
 
+  it("for a restore is refused if the backup's key has been rotated since", async () => {
+    const key = { mount: 'transit', name: 'saved' };
+    await v.call('transit.createKey', { ...key, exportable: true, allowPlaintextBackup: true });
+    const { backup } = await v.call('transit.backUpKey', key);
+    const request = await approved('transit.restoreKey', { mount: 'transit', backup, force: true });
+    await v.call('transit.rotateKey', key);
+    expect(await apply(request)).toBe('approval.not-possible');
+  });
+
   it('covers all steps of a large folder, but no secret that was added later', async () => {
     await Promise.all(Array.from({ length: 201 }, (_, n) => put(`dev/many/${n}`, { n })));
     const request = await approved('kv.copy', { ...at('dev/many/'), to: 'secret/prod/many/' });

@@ -168,7 +168,8 @@ function databaseSamples(
     },
     // Without an sslmode, a remote server gets no readable password. The vault takes 127.1 for remote.
     sample('postgresql', postgres(first.replace('127.0.0.1', '127.1'), ''), {
-      tlsMode: postgres(first.replace('127.0.0.1', '127.1'), 'sslmode=require'),
+      tlsMode: postgres(first.replace('127.0.0.1', '127.1'), 'sslmode=verify-ca'),
+      ca: { tls_ca: ca },
     }),
     sample(
       'mysql',

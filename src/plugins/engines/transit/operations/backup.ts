@@ -4,6 +4,7 @@ import {
   defineOperation,
   type Operation,
   pluginError,
+  requireUnchanged,
   revision,
   type StorageTransaction,
   type StorageView,
@@ -115,6 +116,8 @@ export const backupOperations = (prepare: PrepareUse): readonly Operation[] => [
             if (!(request.force && at === 0) && keys.read(target, name) !== undefined)
               throw exists(name);
             if (at === 0) {
+              const replaced = { area: mount.area(KEY), path: [name], what: 'key' };
+              requireUnchanged(storage, replaced, c.approvedRevision);
               storage.delete(mount.area(KEY), [name]);
               storage.deleteBelow(mount.area(VERSION), [name]);
             }
