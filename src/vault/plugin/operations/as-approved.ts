@@ -2,18 +2,8 @@
  * An approved write is bound to the version that was there when it was requested. Otherwise it would overwrite what
  * its approvers have never seen.
  */
-import type { Payload } from '../../../lib/index.ts';
-import type { MountRef } from '../../records/mount-record.ts';
 import type { RecordArea, StorageTransaction } from '../../storage/storage.ts';
 import { pluginError } from '../plugin-errors.ts';
-
-/** Checks the target of an approved write in an engine. @throws StrongroomError */
-export type RequireAsApproved = (
-  storage: StorageTransaction,
-  mount: MountRef,
-  request: Payload,
-  approvedRevision: number,
-) => void;
 
 /** Refuses a request if a record was written after approval was requested. @throws StrongroomError with `code` */
 export function requireUnchanged(

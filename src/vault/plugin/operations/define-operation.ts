@@ -5,14 +5,13 @@ import { ParameterFields } from '../../policy/parameter-fields.ts';
 import { type Capability, folderPath, isOfFolder } from '../../policy/policy-rule.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
-import type { StorageView } from '../../storage/storage.ts';
+import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
 import { warnings } from '../messages/common-fields.ts';
 import type { MessageOf, ResponseFields } from '../messages/message.ts';
 import type { Setting } from '../settings/setting.ts';
 import { isBound, withSteeringFields } from '../settings/setting-fields.ts';
 import { grantsPolicies, warningOfAbsent } from './absent-policies.ts';
 import type { AlsoNeeded } from './also-needed.ts';
-import type { RequireAsApproved } from './as-approved.ts';
 import type { ReadContext } from './contexts.ts';
 import type { GuardedAction } from './guarded-action.ts';
 import type { MessageSpec, OperationFace } from './operation.ts';
@@ -194,7 +193,12 @@ export interface Operation extends OperationFace {
   readonly repeat: 'always' | 'by-id' | 'never';
   readonly setting: Setting | undefined;
   /** For writes of an engine's data with versions. Settings need none. */
-  readonly requireAsApproved?: RequireAsApproved;
+  readonly requireAsApproved?: (
+    storage: StorageTransaction,
+    mount: MountRef,
+    request: Payload,
+    approvedRevision: number,
+  ) => void;
   readonly portClient:
     | ((c: PortClientContext, request: Payload) => PortClient | undefined)
     | undefined;
