@@ -22,7 +22,7 @@ const FILE_BYTES_MAX = 1024 ** 3;
 const FREE_FILES = 25;
 /** The newest records always stay, so that a program that fills the volume cannot erase the log. */
 const RETAINED_FILES = 5;
-const AGE_MIN_MS = 7 * 86_400_000;
+const AGE_MIN_MS = 86_400_000;
 
 export interface AuditRotationOptions {
   readonly sink: FileSink;

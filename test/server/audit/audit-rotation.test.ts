@@ -159,7 +159,7 @@ test('records stay until every target has them, and the log names the target onc
   expect(disk.freeBytes()).toBeGreaterThan(0.24 * VOLUME_BYTES);
 });
 
-test('a flood of requests is refused before it pushes out a record of the last week, or fills the disk', async () => {
+test('a flood of requests is refused before it pushes out a record of the last day, or fills the disk', async () => {
   await using disk = await volume({}, {});
   await expect(disk.rounds(120)).rejects.toMatchObject({ code: 'audit.sink-failed' });
   expect(disk.freeBytes()).toBeGreaterThan(0);
@@ -173,8 +173,8 @@ test('a flood of requests is refused before it pushes out a record of the last w
   const date = (file: string, days: number) =>
     utimesSync(file, 0, Date.now() / 1000 + days * 86_400);
   date(first, 365);
-  date(second, -7.1);
-  date(third, -6.9);
+  date(second, -1.1);
+  date(third, -0.9);
   await disk.rotation.run();
   await disk.rotation.run();
   await disk.write();
