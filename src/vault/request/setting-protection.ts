@@ -125,7 +125,8 @@ export class SettingProtection {
         : declared.stored?.(c, this.#sent),
     );
     if (held !== DAMAGED) return held;
-    if (declared.restrictions === undefined) return undefined;
+    // A restore brings the restrictions of its backup.
+    if (declared.restrictions === undefined || this.#request.request.isRepair) return undefined;
     throw new StrongroomError(
       'barrier.tampered',
       'Cannot write the setting: it cannot be decrypted, so its restrictions would be lost. Restore it from a backup, or delete it first',

@@ -47,7 +47,7 @@ export async function* restoreSetting(job: RestoreJob): Steps {
   if (!write) job.guardIn(target.namespace).requireRequest(operation, payload, { exists });
   const sent = { operation, payload, asCallerIn: target.namespace, undeleted: saved && { saved } };
   const { warnings = [] }: { readonly warnings?: readonly string[] } = write
-    ? await job.context.delegate(sent).catch((error: unknown) => {
+    ? await job.context.delegate({ ...sent, isRepair: true }).catch((error: unknown) => {
         throw withoutApproval(error);
       })
     : {};

@@ -143,6 +143,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         kind: 'write',
         handle: async (c, payload: Payload) => {
           const name = this.spelled(this.#nameIn(payload));
+          if (c.isRepair === true) await this.dropDamaged(c, payload);
           const before = options.ignoresStored ? undefined : this.read(this.#in(c), name);
           const input = payload as MessageOf<Input>;
           const noted: string[] = [];

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { plugins } from '../../../../src/server/plugins.ts';
+import { damageLast } from '../../../harness/damage-last.ts';
 import { restoreItem } from '../../../harness/restore-item.ts';
 import { startVault, type VaultFixture } from '../../../harness/vault.ts';
 
@@ -79,6 +80,29 @@ test('a deleted user returns with their password, and an existing one keeps the 
     'works again',
   );
   expect(await v.codeOf('userpass.login', { ...ana, password: 'old' })).toBe('ok');
+});
+
+test.each([
+  [ROLE, 'approle.putRole', 'approle.getRole', role, { tokenPolicies: { items: ['a'] } }],
+  [
+    'auth/people/users/ana',
+    'userpass.putUser',
+    'userpass.getUser',
+    { mount: 'people', user: 'ana' },
+    { password: 'old', tokenPolicies: { items: ['a'] } },
+  ],
+  ['pki/roles/web', 'pki.putRole', 'pki.getRole', { mount: 'pki', name: 'web' }, { ttlMs: 60_000 }],
+])('the damaged setting %s is repaired only by a restore', async (path, put, get, name, fields) => {
+  await v.call('namespace.enableAuth', { path: 'people', type: 'userpass' });
+  await v.call('namespace.mount', { path: 'pki', type: 'pki' });
+  await v.call<string>(put, { ...name, ...fields });
+  const before = await v.call<string>(get, name);
+  v.backups.take();
+  await damageLast(v);
+  expect(await v.codeOf<string>(put, { ...name, ...fields })).toBe('barrier.tampered');
+  const [done] = await restore(path, { reviveRevoked: true });
+  expect(done).toEqual({ result: 'restored', path, detail: 'damaged' });
+  expect(await v.call<string>(get, name)).toEqual({ ...before, revision: expect.anything() });
 });
 
 test('a group returns without members who joined after the backup or were disabled', async () => {
