@@ -101,7 +101,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: east }
             exp_annotations:
-              summary: A restored cluster rotates no password and revokes no restored lease
+              summary: A restored cluster rotates no password, renews no public certificate and revokes no restored lease
               description: If the cluster that took the snapshot is gone, run strongroom restore release-cluster.
               runbook: /user/docs/guides/problems/gone-or-wrong.md#restore-into-a-new-cluster
   - name: a tenant that stays near a limit warns, and a short peak does not

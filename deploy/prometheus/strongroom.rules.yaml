@@ -272,7 +272,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: A restored cluster rotates no password and revokes no restored lease
+          summary: A restored cluster rotates no password, renews no public certificate and revokes no restored lease
           description: If the cluster that took the snapshot is gone, run strongroom restore release-cluster.
           runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/problems/gone-or-wrong.md#restore-into-a-new-cluster'
       - alert: StrongroomTenantNearLimit

@@ -88,6 +88,7 @@ export {
 export { Exceptions } from './going-back/exceptions.ts';
 export { GoingBack } from './going-back/going-back.ts';
 export { type KeptToken, keepToken } from './going-back/keep-token.ts';
+export { releaseClusterHold } from './going-back/release-cluster.ts';
 export { reopenedAccess, reportRemainder } from './going-back/remainder.ts';
 export { RestoreReport, type Sight } from './going-back/restore-report.ts';
 export { savedView } from './going-back/saved-keys.ts';

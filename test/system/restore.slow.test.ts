@@ -174,10 +174,16 @@ test.runIf(hasPostgres)(
     expect((await run('write -f database/rotate-root/main')).err).toContain('release-cluster');
     expect((await run('doctor')).out).toContain('It is on hold');
 
+    const restoreHeld = await (await restoringOperator(copy)).save();
+    expect(await ok(`${restoreHeld} --yes --no-carry-forward`)).toContain('on hold');
     await ok('restore release-cluster');
     await expect.poll(() => works(restored)).toBe(false);
     await expect.poll(async () => (await shop()).password).not.toBe(password);
     expect((await root.call('cluster.replacedStates', {})).isOnHold).toBe(false);
+
+    expect(await ok(`${restoreHeld} --yes --no-carry-forward`)).not.toContain('on hold');
+    expect((await root.call('cluster.replacedStates', {})).isOnHold).toBe(false);
+    await expect.poll(async () => (await shop()).password).not.toBe(password);
   },
 );
 

@@ -33,7 +33,7 @@ export const restoreChecks: readonly Check[] = [
     subject: 'background jobs',
     about: 'Background jobs run',
     problem: 'This cluster is a copy of another one',
-    why: 'It revokes no restored lease, rotates nothing and syncs no secret',
+    why: 'It revokes no restored lease, rotates nothing, renews no public certificate and syncs no secret',
     applies: (facts) => replacedStates(facts).then((found) => found.isRehearsal || found.isOnHold),
     look: async (facts) => [
       (await replacedStates(facts)).isRehearsal

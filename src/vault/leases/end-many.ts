@@ -1,7 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import type { LeaseContext } from '../plugin/hooks/lease-kind.ts';
-import { isHeld } from '../records/hold.ts';
+import { isClusterHeld, isForeignLease, isHeld, RELEASE_CLUSTER } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
@@ -98,6 +98,7 @@ export async function revokeWherePossible(
   deps: Pick<LeaseDeps, 'storage' | 'ender' | 'wake'>,
   ranges: readonly LeaseRange[],
 ): Promise<void> {
+  for (const range of ranges) await requireNoneRestored(deps.storage, range);
   for (const range of ranges) await markAll(c, deps.storage, range);
   deps.wake();
   for (const range of ranges) {
@@ -106,6 +107,19 @@ export async function revokeWherePossible(
     const isOnHold = mount !== undefined && (await c.transact((tx) => isHeld(tx, mount)));
     await endAll(c, deps, range, 'with-engine', isOnHold ? undefined : FAILURES_MAX);
   }
+}
+
+/** A cluster on hold may not revoke its restored leases, and nobody else does if its original is gone. */
+async function requireNoneRestored(storage: StorageAccess, range: LeaseRange): Promise<void> {
+  using view = storage.view();
+  if (!isClusterHeld(view)) return;
+  const isRestored = (value: Uint8Array | undefined) =>
+    value !== undefined && isForeignLease(view, decodeRecord<LeaseRecord>(value));
+  for await (const _ of pages(storage, range, isRestored))
+    throw new StrongroomError(
+      'import.on-hold',
+      `Cannot remove the engine "${range.mount?.path}": it has leases of the cluster that this one was restored from. If that one is gone, run "${RELEASE_CLUSTER}" first`,
+    );
 }
 
 /** Whether there are leases or tokens in the given ranges. */

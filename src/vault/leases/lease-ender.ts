@@ -3,7 +3,7 @@ import type { LeaseDeferral } from '../../replication/regions/index.ts';
 import type { LeaseContext, LeaseKind } from '../plugin/hooks/lease-kind.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import type { EgressSource } from '../records/egress.ts';
-import { isForeignLease, isHeld, requireNotHeld } from '../records/hold.ts';
+import { isClusterHeld, isForeignLease, isHeld, requireNotHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { encodeRecord } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
@@ -118,7 +118,9 @@ export class LeaseEnder {
     if (record === undefined) return { outcome: 'ended' };
     if (record !== DAMAGED && isForeignLease(storage, record) && isHeld(storage, at.mount)) {
       // The old vault still has the lease, so it can be dropped here, but not revoked.
-      if (how === 'by-force' || how === 'with-engine') return { record, isOfOldVault: true };
+      // A restored cluster's original may be gone, so only force drops its leases.
+      if (how === 'by-force' || (how === 'with-engine' && !isClusterHeld(storage)))
+        return { record, isOfOldVault: true };
       requireNotHeld(storage, at.mount);
     }
     if (record === DAMAGED || how !== 'when-due') return { record };

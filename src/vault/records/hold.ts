@@ -7,7 +7,8 @@
  * so it also covers the mounts that the restore could not write to, such as seal-wrapped ones without their HSM.
  */
 import { hex, StrongroomError, sha256 } from '../../lib/index.ts';
-import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
+import type { RecordArea, StorageTransaction, StorageView } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { type LeaseRecord, mountedKind } from './lease-record.ts';
 import type { MountRef } from './mount-record.ts';
@@ -42,8 +43,10 @@ export function isClusterHeld(storage: Pick<StorageView, 'get'>): boolean {
   return hold !== undefined && hold.isEnding !== true;
 }
 
+/** A damaged record counts as a hold that covers every lease. */
 export function clusterHold(storage: Pick<StorageView, 'get'>): ClusterHold | undefined {
-  const bytes = storage.get(CLUSTER_AREA, CLUSTER);
+  const bytes = unlessDamaged(() => storage.get(CLUSTER_AREA, CLUSTER));
+  if (bytes === DAMAGED) return { sinceMs: Number.MAX_SAFE_INTEGER };
   return bytes && decodeRecord<ClusterHold>(bytes);
 }
 
@@ -118,10 +121,26 @@ export function postpone(
   { kind, path }: Omit<Postponed, 'digest'>,
   value: Uint8Array,
 ): void {
-  const name = hex(sha256(encodeRecord([kind, path])));
   const note: Postponed = { kind, path, digest: hex(sha256(value)) };
   storage.put(mount.area(kind), path, value);
-  storage.put(mount.area(mountedKind.hold), [POSTPONED, name], encodeRecord(note));
+  storage.put(mount.area(mountedKind.hold), notePath(kind, path), encodeRecord(note));
+}
+
+/** Whether a record lacks its deadline only because it was postponed. */
+export function isPostponed(
+  storage: Pick<StorageView, 'get'>,
+  area: RecordArea,
+  path: readonly string[],
+  value: Uint8Array,
+): boolean {
+  const notes = { ...area, kind: mountedKind.hold };
+  const note = unlessDamaged(() => storage.get(notes, notePath(area.kind, path)));
+  if (note === DAMAGED) return true;
+  return note !== undefined && decodeRecord<Postponed>(note).digest === hex(sha256(value));
+}
+
+function notePath(kind: number, path: readonly string[]): readonly string[] {
+  return [POSTPONED, hex(sha256(encodeRecord([kind, path])))];
 }
 
 /** Makes up to `limit` postponed records due again. @returns whether there may be more. */

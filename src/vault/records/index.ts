@@ -1,6 +1,13 @@
 export type { Caller } from './caller.ts';
 export type { DeletedItem } from './deleted-item.ts';
-export { beginHold, endHold, heldFor, RESTORED_COPY, resumePostponed } from './hold.ts';
+export {
+  beginHold,
+  endHold,
+  heldFor,
+  isPostponed,
+  RESTORED_COPY,
+  resumePostponed,
+} from './hold.ts';
 export type { KnownIdentity } from './known-identity.ts';
 export { type LeaseRecord, mountedKind } from './lease-record.ts';
 export {

@@ -1,8 +1,13 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { kindOfKey } from '../../../src/barrier/index.ts';
 import { StrongroomError } from '../../../src/lib/index.ts';
 import { userpass } from '../../../src/plugins/auth/index.ts';
+import type { Write } from '../../../src/store/index.ts';
+import { mountedKind, setClusterHold } from '../../../src/vault/index.ts';
 import { AccountFolder, accounts } from '../../harness/accounts.ts';
+import { changeStored } from '../../harness/change-stored.ts';
+import { damageLast } from '../../harness/damage-last.ts';
 import { riddle } from '../../harness/riddle.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
@@ -325,4 +330,53 @@ describe('after a crash', () => {
     expect(await give(v.rootToken, { requestId })).toMatchObject(first);
     expect(await left()).toBe(1);
   });
+});
+
+describe('in a cluster on hold', () => {
+  const hold = () => {
+    v.clock.advance(1000);
+    return changeStored(v, (storage) => setClusterHold(storage, { sinceMs: v.clock.nowMs }));
+  };
+
+  it('an engine or namespace with restored leases can only be removed after the release', async () => {
+    const team = { namespace: 'team' };
+    await v.call('namespace.create', { path: 'team' });
+    await v.call('namespace.mount', { path: 'accounts', type: 'accounts' }, team);
+    const { leaseId } = await give();
+    await give(v.rootToken, team);
+    await hold();
+    const removals = [
+      () => v.call('namespace.unmount', { path: 'accounts' }),
+      () => v.call('namespace.delete', { path: 'team' }),
+    ];
+    for (const remove of removals) await expect(remove()).rejects.toThrow('release-cluster');
+    expect(await v.codeOf('lease.renew', { leaseId })).toBe('ok');
+    await v.call('namespace.mount', { path: 'newer', type: 'accounts' });
+    await v.call('accounts.give', { mount: 'newer', role: 'app' });
+    await v.call('namespace.unmount', { path: 'newer' });
+    expect(await left()).toBe(2);
+
+    await v.call('restore.releaseCluster', {});
+    for (const remove of removals) await remove();
+    expect(await left()).toBe(0);
+  });
+
+  it.each([false, true])(
+    'expired leases wait for the release if the hold is damaged (and then deleted: %s)',
+    async (isDeleted) => {
+      await give();
+      await hold();
+      await damageLast(v);
+      const proposed = v.proposals.length;
+      v.vault.start();
+      v.clock.advance(HOUR);
+      const isNote = (write: Write) =>
+        write.kind === 'put' && kindOfKey(write.key) === mountedKind.hold;
+      await until(() => v.proposals.slice(proposed).some(({ writes }) => writes.some(isNote)));
+      expect(await left()).toBe(1);
+      if (isDeleted) await changeStored(v, (storage) => setClusterHold(storage, undefined));
+      await v.call('restore.releaseCluster', {});
+      await until(async () => (await left()) === 0);
+    },
+  );
 });

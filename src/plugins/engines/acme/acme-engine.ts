@@ -70,11 +70,13 @@ export function acmeEngine({
         inRestore: 'data',
         inMerge: 'never',
         atOnce,
+        changesOutside: () => true,
         ended: async (...due) => await (await jobs()).advance(deps, ...due),
       },
       txtRecord: {
         inRestore: { mirror: latestRule(['TXT record in the zone', 'zones/{first}']) },
         atOnce: oneInZone,
+        changesOutside: () => true,
         ended: async (...due) => await (await jobs()).cleanUp(deps, ...due),
       },
     }),

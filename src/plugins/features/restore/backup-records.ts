@@ -1,5 +1,6 @@
 import { concatBytes } from '../../../lib/index.ts';
-import { DAMAGED, type RecordArea, unlessDamaged } from '../../../vault/index.ts';
+import { clusterHold, DAMAGED, type RecordArea, unlessDamaged } from '../../../vault/index.ts';
+import { isPostponed } from '../../../vault/records/index.ts';
 import type { RestoreJob } from './restore-job.ts';
 
 /** A page fits into one transaction. A larger record is a page by itself. */
@@ -14,12 +15,13 @@ export interface BackupRecord {
 
 /** The backup's records below a folder, in pages. Their values are overwritten when the next page is read. */
 export async function* pagesOf(
-  { backup }: RestoreJob,
+  { backup, source }: RestoreJob,
   area: RecordArea,
   folder: readonly string[] = [],
 ): AsyncGenerator<{ readonly records: readonly BackupRecord[]; readonly damaged: number }> {
   const barrier = backup.barrier.aside();
   const range = barrier.rangeBelow({ ...area, path: folder });
+  const wasOnHold = clusterHold(source) !== undefined;
   for (let { start } = range; ; ) {
     const limits = { limit: PAGE_RECORDS, bytesMax: PAGE_BYTES, deadlines: true };
     const found = await backup.view.range({ start, end: range.end, ...limits });
@@ -33,8 +35,11 @@ export async function* pagesOf(
     const records = entries.flatMap(({ key, value, expiresAtMs }) => {
       const record = unlessDamaged(() => {
         const location = barrier.openLocation(key);
-        const deadline = expiresAtMs === undefined ? {} : { expiresAtMs };
-        return { path: location.path, value: barrier.openValue(location, value), deadline };
+        const opened = barrier.openValue(location, value);
+        const isDue = wasOnHold && isPostponed(source, area, location.path, opened);
+        const dueAtMs = isDue ? 1 : expiresAtMs;
+        const deadline = dueAtMs === undefined ? {} : { expiresAtMs: dueAtMs };
+        return { path: location.path, value: opened, deadline };
       });
       return record === DAMAGED ? [] : [record];
     });

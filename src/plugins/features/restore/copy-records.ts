@@ -236,6 +236,7 @@ async function* hold(job: RestoreJob, { source, target, staging, isSecond }: Cop
       if (isHeld) beginHold(storage, target.mount, RESTORED_COPY);
       if (areLoginsClosed(job.source, mount)) setLoginsClosed(storage, target.mount, true);
     });
-  const detail = 'This copy rotates no password until "strongroom restore release"';
+  const detail =
+    'This copy rotates no password and renews no certificate until "strongroom restore release"';
   if (isHeld) yield [{ result: 'warning', path: pathIn(target), detail }];
 }

@@ -3,12 +3,10 @@ import type { Gauge } from '../../../lib/telemetry/index.ts';
 import {
   clusterHold,
   defineOperation,
-  type MountRef,
   mountAt,
   type Operation,
+  releaseClusterHold,
   revision,
-  setClusterHold,
-  stateMounts,
 } from '../../../vault/index.ts';
 import { endHold, heldFor, RESTORED_COPY, resumePostponed } from '../../../vault/records/index.ts';
 import type { RestoreDeps } from './restore-job.ts';
@@ -51,7 +49,6 @@ export const release = ({ core }: RestoreDeps): Operation =>
     },
   });
 
-/** The record stays until all postponed work is due again, so the alert lasts until an interrupted release is repeated. */
 export const releaseCluster = ({ core }: RestoreDeps): Operation =>
   defineOperation({
     name: 'restore.releaseCluster',
@@ -66,15 +63,7 @@ export const releaseCluster = ({ core }: RestoreDeps): Operation =>
     run: {
       kind: 'procedure',
       async handle(c) {
-        const { result: hold } = await c.transact((storage) => {
-          const found = clusterHold(storage);
-          if (found !== undefined) setClusterHold(storage, { ...found, isEnding: true });
-          return found;
-        });
-        if (hold === undefined) return {};
-        for (const mount of await mountsWithoutOwnHold(core))
-          while ((await c.transact((tx) => resumePostponed(tx, mount, RECORDS_AT_ONCE))).result);
-        await c.transact((storage) => setClusterHold(storage, undefined));
+        await releaseClusterHold(core.storage, async (work) => (await c.transact(work)).result);
         return {};
       },
     },
@@ -100,15 +89,4 @@ export function holdGauge({ core }: RestoreDeps): { name: string; run(): Promise
       return Promise.resolve();
     },
   };
-}
-
-/** Includes deleted mounts, because their leases are still revoked. */
-async function mountsWithoutOwnHold({
-  storage,
-}: RestoreDeps['core']): Promise<readonly MountRef[]> {
-  using view = storage.view();
-  const found: MountRef[] = [];
-  for await (const { mount } of stateMounts(view))
-    if (heldFor(view, mount) === undefined) found.push(mount);
-  return found;
 }

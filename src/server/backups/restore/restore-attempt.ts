@@ -14,7 +14,6 @@ import { runTask } from '../../../lib/jobs/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import {
   clusterHold,
-  DAMAGED,
   type Difference,
   Exceptions,
   type KeptToken,
@@ -22,9 +21,9 @@ import {
   REHEARSAL_RECORD,
   RELEASE_CLUSTER,
   RestoreReport,
+  releaseClusterHold,
   reportRemainder,
   setClusterHold,
-  unlessDamaged,
 } from '../../../vault/index.ts';
 import { systemWrites } from '../../cluster/records/system-records.ts';
 import { copiedRecords, supersededStates } from '../replaced/keep-state.ts';
@@ -49,7 +48,7 @@ const WRITE_MS = 60_000;
 const REVIVED_MAX = 20;
 const TOKEN_STAYS =
   'Your token stays valid, although it is newer than the snapshot, but only with the policies that a new login would get. After the restore, check that you can log in before it expires';
-const ON_HOLD = `The cluster is on hold: it serves, but rotates no password, revokes no restored lease and syncs no secret, because the snapshot's cluster may still do so. If that cluster is gone, run "${RELEASE_CLUSTER}"`;
+const ON_HOLD = `The cluster is on hold: it serves, but rotates no password, renews no public certificate, revokes no restored lease and syncs no secret, because the snapshot's cluster may still do so. If that cluster is gone, run "${RELEASE_CLUSTER}"`;
 const UNLISTED =
   'Cannot list the people who were disabled and the certificates that were revoked since the snapshot: they are valid again, so look for them in the audit log. Newer keys and passwords are not listed either';
 
@@ -176,9 +175,7 @@ export class RestoreAttempt {
     await restored
       .transact((storage) => restores.listStates(replaced?.view, storage, states))
       .catch(this.#warning('Cannot update the list of deleted items, because it is damaged'));
-    await this.#hold(replaced, restored).catch(
-      this.#warning('Cannot put the cluster on hold, because the snapshot is damaged'),
-    );
+    await this.#hold(replaced, restored);
     // The state may be damaged, or half replaced by an interrupted restore.
     const counters = await survival
       .counters(replaced?.view)
@@ -186,21 +183,23 @@ export class RestoreAttempt {
     return { states, counters };
   }
 
-  /** Another cluster's snapshot starts on hold. Carried passwords and leases may be that cluster's too, so a present hold stays. */
+  /** Another cluster's snapshot starts on hold, or the restore fails. The cluster's own neither begins nor ends a hold. */
   async #hold(replaced: SourceState | undefined, restored: RestoredState): Promise<void> {
     const { origin, takenAtMs } = this.#source;
-    const present =
-      replaced && this.#plan.carriesForward
-        ? unlessDamaged(() => clusterHold(replaced.view))
-        : undefined;
-    const isOnHold = await restored.transact((storage) => {
-      // The later of the two clocks counts, so that no lease of the snapshot passes for one of this cluster.
-      const sinceMs = Math.max(this.#deps.clock.wallMs(), takenAtMs);
-      if (origin.ofCluster !== undefined) setClusterHold(storage, { sinceMs });
-      else if (present !== undefined && present !== DAMAGED) setClusterHold(storage, present);
-      return clusterHold(storage) !== undefined;
-    });
-    if (isOnHold) this.#warn(ON_HOLD);
+    const { storage } = restored.opened;
+    using staged = storage.view();
+    // The later of the two clocks counts, so that no lease of the snapshot passes for one of this cluster.
+    const sinceMs = Math.max(this.#deps.clock.wallMs(), takenAtMs);
+    // If an interrupted attempt has erased the present state, only the snapshot can tell.
+    const hold =
+      origin.ofCluster === undefined ? clusterHold(replaced?.view ?? staged) : { sinceMs };
+    if (hold !== undefined && hold.isEnding !== true) {
+      await restored.transact((tx) => setClusterHold(tx, hold));
+      this.#warn(ON_HOLD);
+    } else if (clusterHold(staged) !== undefined)
+      await releaseClusterHold(storage, restored.transact).catch(
+        this.#warning(`Some jobs still wait for the snapshot's hold: run "${RELEASE_CLUSTER}"`),
+      );
   }
 
   async #copy(replacement: StateReplacement, state: ReplacedState): Promise<void> {

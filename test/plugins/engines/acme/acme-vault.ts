@@ -68,6 +68,7 @@ export async function startAcmeVault({
     http,
     clock,
     ok,
+    pass,
     at,
     ...at('acme'),
     /** Removes the TXT records that are due. A step of each may have been running. */

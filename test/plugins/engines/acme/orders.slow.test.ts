@@ -1,7 +1,10 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { kindOfKey } from '../../../../src/barrier/index.ts';
 import { Networks } from '../../../../src/lib/index.ts';
 import { nameserversOf } from '../../../../src/plugins/engines/acme/dns/nameservers.ts';
+import { mountedKind, setClusterHold } from '../../../../src/vault/index.ts';
 import { warningOf } from '../../../api/http/http-vault.ts';
+import { changeStored } from '../../../harness/change-stored.ts';
 import { startDnsServer } from '../../../harness/dns-server.ts';
 import { startFaultyFront } from '../../../harness/servers/faulty-front.ts';
 import { hasKnot, type Knot, startKnot } from '../../../harness/servers/knot.ts';
@@ -71,6 +74,29 @@ describe.runIf(hasPebble && hasKnot)('with Pebble and Knot', () => {
     expect(second.publicKey.equals(first.publicKey)).toBe(false);
     expect((await pauseOf('renewed')) / DAY_MS).toBeCloseTo(30, 1);
     expect((await v.ok('GET secret/metadata/renewed')).current_version).toBe(2);
+  });
+
+  it('a cluster on hold neither renews a certificate nor removes a TXT record until its release', async () => {
+    const { vault } = v.http;
+    await order('held');
+    await untilWritten('held');
+    await changeStored(vault, (storage) => setClusterHold(storage, { sinceMs: v.clock.nowMs }));
+    const before = await v.status('held');
+    const proposed = vault.proposals.length;
+    const postponed = () =>
+      vault.proposals
+        .slice(proposed)
+        .flatMap(({ writes }) => writes)
+        .filter((write) => write.kind === 'put' && kindOfKey(write.key) === mountedKind.hold);
+    await v.pass(DAY_MS);
+    await expect.poll(postponed).toHaveLength(2);
+    expect(await v.status('held')).toEqual(before);
+    expect(await knot.challenges('held.example.com')).toHaveLength(1);
+
+    await vault.vault.stop();
+    await v.ok('POST sys/restore/release-cluster');
+    await v.cleanUp(() => knot.challenges('held.example.com'));
+    await expect.poll(() => v.status('held')).not.toEqual(before);
   });
 
   it('the same settings order nothing, and other names do', async () => {

@@ -1,6 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { kindOfKey } from '../../../../src/barrier/index.ts';
 import { utf8Bytes } from '../../../../src/lib/index.ts';
 import { plugins } from '../../../../src/server/plugins.ts';
+import { mountedKind, setClusterHold } from '../../../../src/vault/index.ts';
+import { changeStored } from '../../../harness/change-stored.ts';
 import { restoreItem } from '../../../harness/restore-item.ts';
 import { json, parsed, startVault, type VaultFixture } from '../../../harness/vault.ts';
 import { approvalFor } from '../../engines/kv/environments/shop.ts';
@@ -371,4 +374,26 @@ test('a mount that was disabled and enabled again gets no version that the origi
   await restore('mount', 'transit');
   expect(await decrypts(old)).not.toBe('ok');
   expect(await decrypts(newer)).toBe('ok');
+});
+
+test('a rotation that waited for a hold in the backup runs in the restored mount', async () => {
+  await v.call('namespace.mount', { path: 'transit', type: 'transit' });
+  await v.call('transit.createKey', { ...key, autoRotatePeriodMs: 3_600_000 });
+  await changeStored(v, (storage) => setClusterHold(storage, { sinceMs: v.clock.nowMs }));
+  const proposed = v.proposals.length;
+  v.vault.start();
+  v.clock.advance(3_600_000);
+  await vi.waitUntil(() => {
+    v.clock.advance(1000);
+    const writes = v.proposals.slice(proposed).flatMap((one) => one.writes);
+    return writes.some((one) => one.kind === 'put' && kindOfKey(one.key) === mountedKind.hold);
+  }, 10_000);
+  backup = v.backups.take();
+  await v.call('restore.releaseCluster', {});
+  await restore('mount', 'transit', { to: 'copy' });
+  const encryptLater = () => {
+    v.clock.advance(1000);
+    return encrypt({ ...key, mount: 'copy' });
+  };
+  await expect.poll(encryptLater).toMatch(/^vault:v2:/);
 });

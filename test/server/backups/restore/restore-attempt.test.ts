@@ -5,7 +5,7 @@ import { ReplacedStates } from '../../../../src/server/backups/replaced/replaced
 import type { RestoreFacts } from '../../../../src/server/backups/restore/restore-request.ts';
 import { interruptedRestore } from '../../../../src/server/backups/restore/state-replacement.ts';
 import { restorePermit } from '../../../../src/server/backups/snapshots/restore-permit.ts';
-import { GoingBack, KEYRING_RECORD } from '../../../../src/vault/index.ts';
+import { GoingBack, KEYRING_RECORD, TransactionRunner } from '../../../../src/vault/index.ts';
 import { CLUSTER_ID } from '../../../harness/seal.ts';
 import { startKeeper } from '../snapshots/keeper-fixture.ts';
 
@@ -114,4 +114,20 @@ it('a node that is still unsealed restores over a damaged keyring', async () => 
   expect(anotherKeyring().barrier()).toBeUndefined();
   await restore(file);
   expect(anotherKeyring().barrier()).toBeDefined();
+});
+
+it("another cluster's snapshot is not restored if its hold cannot be written", async () => {
+  const other = await startKeeper(undefined, {}, 'f'.repeat(32));
+  const slot = { kind: 'shamir', name: 'people' } as const;
+  const { shares } = await other.seal.addSlot(slot, { shares: 1, threshold: 1 });
+  const file = await other.save();
+  const { records, restore } = await start(1000);
+  const failing = vi.spyOn(TransactionRunner.prototype, 'run');
+  failing.mockRejectedValue(new StrongroomError('store.disk-failed', 'The disk has failed'));
+  const attempt = restore(file, { foreign: true, shares }).finally(() => failing.mockRestore());
+  await expect(attempt).rejects.toThrow('The disk has failed');
+  expect(records.get('content')).toBeDefined();
+  const onWarning = vi.fn<(warning: string) => void>();
+  await restore(file, { foreign: true, shares, onWarning });
+  expect(onWarning).toHaveBeenCalledWith(expect.stringContaining('on hold'));
 });

@@ -47,6 +47,7 @@ export const copyOfRoot = ({ key, id }: Root): Root => ({
 export async function startKeeper(
   reports: FormatDeps['reports'] = async () => new Map(),
   overrides: Partial<RestoreDeps> = {},
+  clusterId = CLUSTER_ID,
 ) {
   await loadSodium();
   const [clock, random, log, metrics] = [
@@ -80,7 +81,7 @@ export async function startKeeper(
   const keyringOver = (own: SystemRecords) => {
     const made = new KeyringKeeper({
       records: own,
-      clusterId: CLUSTER_ID,
+      clusterId,
       random,
       prepareKeyRecords: (limit) => prepareFormat({ records: own, reports }, 'keyRecords', limit),
       log,
@@ -92,7 +93,7 @@ export async function startKeeper(
   const slot = (name: string) => ({ kind: 'dev' as const, name, path: join(folder, name) });
   const pinGuard = createPinGuard(random);
   const seal = createSeal({
-    clusterId: CLUSTER_ID,
+    clusterId,
     nodeId: 1,
     slots: [slot('old')],
     records: new ReplicatedSealRecords(records, {
@@ -117,7 +118,7 @@ export async function startKeeper(
   const config = { dataDir: folder, seal: { slots: [slot('old')] } };
   const foundation = {
     live: { current: config },
-    identity: { node: 1, clusterId: CLUSTER_ID },
+    identity: { node: 1, clusterId },
     records,
     clock,
     random,
@@ -132,12 +133,12 @@ export async function startKeeper(
   const keeper = new SnapshotKeeper({
     store,
     admit: () => fence.admitRestore(),
-    clusterId: CLUSTER_ID,
+    clusterId,
     folder,
     foreignSeals,
     keyring,
     seal,
-    replaced: new ReplacedStates({ store, clusterId: CLUSTER_ID, keyring, seal }),
+    replaced: new ReplacedStates({ store, clusterId, keyring, seal }),
     goingBack: new GoingBack([]),
     restores: {
       waitingMs: () => 0,
