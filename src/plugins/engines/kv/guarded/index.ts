@@ -1,6 +1,7 @@
 // The way from a feature of this engine to its secrets. Each function passes the caller's `SecretGuard`, so it allows
 // no more than a plain request would, and leaves a trace in the audit log. The import rules keep features from the
 // stored records.
+export { withPresentLinks } from '../links/write-linked.ts';
 export { checkData, MAX_VERSIONS_MAX } from '../secret.ts';
 export { boundToVersions, requireAsApproved } from './as-approved.ts';
 export { carryOne } from './carry-one.ts';

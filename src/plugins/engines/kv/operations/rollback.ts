@@ -1,6 +1,5 @@
 import { defineOperation } from '../../../../vault/index.ts';
-import { versionToRestore, writeSecret } from '../guarded/index.ts';
-import { withPresentLinks } from '../links/write-linked.ts';
+import { versionToRestore, withPresentLinks, writeSecret } from '../guarded/index.ts';
 import * as messages from '../messages.ts';
 
 export const rollback = defineOperation({
