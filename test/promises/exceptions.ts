@@ -16,7 +16,19 @@ interface Break {
 }
 
 /** The breaks by which users gain. Each has an upgrade step, which says why. */
-export const BREAKS: readonly Break[] = [];
+export const BREAKS: readonly Break[] = [
+  {
+    after: '3dad9d2c0',
+    step: 'Moving a connection takes its password or `sudo`',
+    what: /^(?:config\.getProtection|GET sys\/config\/protection) \S*\.enabled: was false, is true$/,
+  },
+  {
+    // The list of that release's recording has lost the token of its deleted user.
+    after: '3dad9d2c0',
+    step: 'Deleted users and unregistered AI agents are refused',
+    what: /^(?:token\.listAccessors|GET auth\/token\/accessors\S+) \S+: was \["FMsl[^,]+(?:,[^,]+){10}, is [^,]+(?:,[^,]+){9}$/,
+  },
+];
 
 /** Settings that 0.2.0 and 0.2.1 read differently, so that no later release can agree with both. */
 const CONTRADICTIONS: readonly Difference[] = [

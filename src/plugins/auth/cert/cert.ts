@@ -204,7 +204,7 @@ function login(checker: CertificateChecker): Operation {
           subject === IMPORTED_LOGIN
             ? IDENTIFYING.every((name) => shown[name] === (meta[name] ?? ''))
             : fingerprint(presented[0].der) === subject;
-        if (isSame && shown['common_name'] !== (meta['common_name'] ?? ''))
+        if (isSame && 'common_name' in meta && shown['common_name'] !== meta['common_name'])
           throw wrongCredentials('The token has the entity of another common name: log in again');
         if (!isSame && !config.current(c).disableBinding)
           throw wrongCredentials('The certificate differs from the one used to log in');
