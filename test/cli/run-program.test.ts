@@ -158,7 +158,7 @@ describe('strongroom run', () => {
     expect(await inProject(vault.address, vault.identity.ca)).toBe('done');
     expect(await inProject(other.address, other.identity.ca)).toContain(refusal);
     expect(await inProject(vault.address, other.identity.ca)).toContain(refusal);
-    const foreign = { STRONGROOM_TOKEN: other.vault.rootToken };
+    const foreign = { STRONGROOM_TOKEN: 'of-another-cluster' };
     expect(await inProject(vault.address, vault.identity.ca, foreign)).toContain(refusal);
     // Release 0.4.0 stored a token without its cluster.
     writeFileSync(join(homeDir, '.strongroom-token'), 'earlier', { mode: 0o600 });

@@ -19,6 +19,11 @@ interface Break {
 export const BREAKS: readonly Break[] = [
   {
     after: '3dad9d2c0',
+    step: 'A node needs our LevelDB, and plug-ins need their sandbox',
+    what: /^configuration \.plugins\.sandbox: lost default:"auto"$/,
+  },
+  {
+    after: '3dad9d2c0',
     step: 'Moving a connection takes its password or `sudo`',
     what: /^(?:config\.getProtection|GET sys\/config\/protection) \S*\.enabled: was false, is true$/,
   },
@@ -70,6 +75,8 @@ const CORRECTIONS: readonly Difference[] = [
     releases: ['322c15bc7'],
     what: /"cas_required":true.* \| kv rollback .* \| (?:status was 2, is 0|output\.error\.code: was "kv\.check-and-set-required", is "kv\.version-.*)$/,
   },
+  // No variable had this name. It was the end of STRONGROOM_DEV_VAULT_COMPAT, which stays.
+  { releases: ['3dad9d2c0'], what: /^variable VAULT_COMPAT: is gone$/ },
   // These names and values of rules were accepted, but matched nothing.
   ...[
     /^upgraded, \w+ (?:plain|cubbyhole)\S+ with [^|]*(?:"(?:user|admin|path|mount|body)"|"data" = \["a"\])/,
