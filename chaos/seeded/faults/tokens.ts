@@ -35,7 +35,7 @@ export const tokenFaults: readonly SeededFault[] = [
       },
       {
         file: 'vault/tokens/end-token',
-        search: "return { ...rest, revoked: child.revoked ?? 'with-children' };",
+        search: "return { ...rest, expiresAtMs, revoked: 'with-children' };",
         replacement: 'return { ...rest, depth: 0 };',
       },
     ],

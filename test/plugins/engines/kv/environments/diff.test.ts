@@ -89,6 +89,8 @@ describe('kv.diff', () => {
     ['*', 'source'],
   ])('fails if the link of %s is lacking or broken', async (field, text) => {
     const to = ['linked/dev', 'linked/prod'];
+    // A put would retain the links of the previous case.
+    for (const path of to) await v.call('kv.deleteMetadata', at(path));
     const link = (path: string) =>
       v.call('kv.put', { ...at(path), data: utf8Bytes('{}'), links: { [field]: text } });
     const check = () => diff('linked/', undefined, true);
