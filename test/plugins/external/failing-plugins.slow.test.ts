@@ -198,7 +198,14 @@ describe.runIf(hasGo && process.platform === 'linux')('a plug-in', { timeout: BU
     expect((await strongroom(cluster, ['operator', 'snapshot', 'save', file])).status).toBe(0);
     await write('a', 'notes/n', { is: 'new' });
     expect(await read('a', 'notes/n')).toEqual({ is: 'new' });
-    const restore = await strongroom(cluster, ['operator', 'snapshot', 'restore', file, '--yes', '--no-carry-forward']);
+    const restore = await strongroom(cluster, [
+      'operator',
+      'snapshot',
+      'restore',
+      file,
+      '--yes',
+      '--no-carry-forward',
+    ]);
     expect(restore).toMatchObject({ status: 0 });
     expect(await insist(() => read('a', 'notes/n'), 'a read')).toEqual({ is: 'old' });
   });
