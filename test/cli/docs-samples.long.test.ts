@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { Reader } from '../harness/manual/reader.ts';
 import { samplesOf } from '../harness/manual/samples.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
+import { withoutExceptions } from '../promises/exceptions.ts';
 import { lastRelease as previous } from '../promises/releases.ts';
 
 const pages = ['README.md', ...pagesIn('docs')]
@@ -43,6 +44,7 @@ describe('the samples of', () => {
 
   it.each(previousPages)('%s of the previous release still work', async (path, page) => {
     await using reader = await readerOf(path);
-    expect(await reader.follow(page, { isEarlier: true })).toEqual([]);
+    const surprises = await reader.follow(page, { isEarlier: true });
+    expect(withoutExceptions(previous, surprises)).toEqual([]);
   });
 });

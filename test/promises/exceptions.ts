@@ -19,6 +19,11 @@ interface Break {
 export const BREAKS: readonly Break[] = [
   {
     after: '3dad9d2c0',
+    step: 'Restores carry forward',
+    what: /^line \d+: strongroom operator snapshot restore \S+ --dry-run\n.*\nKeys that are carried forward:/s,
+  },
+  {
+    after: '3dad9d2c0',
     step: 'A node needs our LevelDB, and plug-ins need their sandbox',
     what: /^configuration \.plugins\.sandbox: lost default:"auto"$/,
   },

@@ -199,7 +199,7 @@ test('further restores push out only states of which nothing is missing, and a p
   const [first, ...others] = await states();
   expect(others).toHaveLength(3);
   await ok(`operator snapshot carry-forward ${first}`);
-  await ok(`deleted purge state-${first} --no-carry-forward --yes`);
+  await ok(`deleted purge state-${first} --yes`);
   await expect.poll(states).toEqual(others);
   expect(await decrypts()).toBe(true);
 
