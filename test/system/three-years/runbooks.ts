@@ -162,7 +162,7 @@ export const runbooks: Events = {
       strongroom write --field ciphertext transit/encrypt/cards plaintext=bmV3ZXI= > ciphertext
       strongroom kv metadata delete secret/shop/db`);
     await life.manual(GONE, 'backup.snapshot --dry-run', file);
-    await life.manual(GONE, 'backup.snapshot --yes', file);
+    await life.manual(GONE, 'restore backup.snapshot --yes', file);
     const decrypt =
       'strongroom write --field plaintext transit/decrypt/cards ciphertext=$(cat ciphertext)';
     assert.equal(await life.cluster.type(decrypt), 'bmV3ZXI=');
