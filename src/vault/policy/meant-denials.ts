@@ -1,6 +1,6 @@
 /**
- * A rule that allows something and matches nothing is noticed at once. One that denies and matches nothing is a silent
- * leak, so it also denies the paths that it plainly means.
+ * A deny rule that matches no path would leak silently, because no request fails. So it also denies the paths that it
+ * plainly means. Other rules are taken literally, because a refused request reveals their mistake.
  */
 import { eachInSteps, type Steps } from '../../lib/index.ts';
 import type { PolicyRule } from './policy-rule.ts';
