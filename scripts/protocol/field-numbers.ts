@@ -19,7 +19,7 @@ export class FieldNumbers {
    * Fields in the order of their declaration. A new field gets the next number.
    *
    * @throws Error if known fields of a request changed places. Nodes of two versions would no longer
-   * recognise a repeated request as the same one (src/vault/request/receipts.ts).
+   * recognise a repeated request as the same one (src/vault/request/writes/receipts.ts).
    */
   fieldsOf(message: Message) {
     const known = (this.#numbers[message.name] ??= {});

@@ -29,15 +29,15 @@ import { EgressSource } from './records/egress.ts';
 import { Auditor } from './request/audit-records/auditor.ts';
 import { NamespaceIds } from './request/audit-records/namespace-ids.ts';
 import { recordDelivery } from './request/audit-records/record-delivery.ts';
-import { FreshnessRules } from './request/freshness-rules.ts';
-import { mountOf } from './request/lookups.ts';
-import { Requests } from './request/requests.ts';
 import {
   authoriseOnBehalf,
   detailsForApprovers,
   readingContext,
   requestOnBehalf,
-} from './request/requests-on-behalf.ts';
+} from './request/authorisation/requests-on-behalf.ts';
+import { mountOf } from './request/lookups.ts';
+import { Requests } from './request/requests.ts';
+import { FreshnessRules } from './request/routing/freshness-rules.ts';
 import { type FullVault, runningVault } from './running-vault.ts';
 import { damagedNames } from './storage/damaged-names.ts';
 import { RecordCache } from './storage/record-cache.ts';

@@ -348,9 +348,9 @@ export { cappedTtlMs } from './records/tenant-profile.ts';
 export type { TokenRecord } from './records/token-record.ts';
 export { TOKEN_LIFE_MAX_MS } from './records/token-record.ts';
 export type { TouchedSecret } from './request/audit-records/touched-secrets.ts';
-export { withEnd } from './request/authorise-stream.ts';
-export { watchForNode } from './request/node-watch.ts';
-export { isForRetries } from './request/receipts.ts';
+export { withEnd } from './request/authorisation/authorise-stream.ts';
+export { watchForNode } from './request/watches/node-watch.ts';
+export { isForRetries } from './request/writes/receipts.ts';
 export type { Restores } from './restores.ts';
 export type { FullVault, RunningVault } from './running-vault.ts';
 export {

@@ -16,13 +16,17 @@ import type { UsedRule } from './policy-store/rule-uses.ts';
 import { storeUses } from './policy-store/stored-uses.ts';
 import { ROOT_NAMESPACE } from './records/record-areas.ts';
 import type { AuditedCall } from './request/audit-records/auditor.ts';
-import { auditWithoutCaller, authoriseStream, type StreamEnd } from './request/authorise-stream.ts';
-import { permitForRestore } from './request/consented.ts';
-import { handleHereOrAtLeader } from './request/handle-here-or-at-leader.ts';
+import {
+  auditWithoutCaller,
+  authoriseStream,
+  type StreamEnd,
+} from './request/authorisation/authorise-stream.ts';
+import { permitForRestore } from './request/authorisation/consented.ts';
 import { lookups } from './request/lookups.ts';
-import { untilChanged } from './request/records-changed.ts';
 import type { Requests } from './request/requests.ts';
-import { watchSecrets } from './request/watching.ts';
+import { handleHereOrAtLeader } from './request/routing/handle-here-or-at-leader.ts';
+import { untilChanged } from './request/watches/records-changed.ts';
+import { watchSecrets } from './request/watches/watching.ts';
 import { Restores } from './restores.ts';
 import { unlessUnreadable } from './storage/unreadable.ts';
 import type { LoginReports } from './tokens/local/login-reports.ts';

@@ -26,7 +26,7 @@ export const auditFaults: readonly SeededFault[] = [
     what: 'what a token is denied is not in the audit log',
     patches: [
       {
-        file: 'vault/request/caller-check',
+        file: 'vault/request/authorisation/caller-check',
         search: '      await auditor.of({ ...resolved, caller }).refused(shown);\n',
         replacement: '',
       },

@@ -89,7 +89,7 @@ export const tokenFaults: readonly SeededFault[] = [
     what: 'any token may read any secret',
     patches: [
       {
-        file: 'vault/request/authorise',
+        file: 'vault/request/authorisation/authorise',
         search: '    if (!mayUpdate && !mayRead(options, question(true))) throw refuse(true);\n',
         replacement: '    mayRead(options, question(true));\n',
       },

@@ -105,7 +105,7 @@ export const vaultFaults: readonly SeededFault[] = [
     what: 'a watch that is resumed begins one change too late',
     patches: [
       {
-        file: 'vault/request/watching',
+        file: 'vault/request/watches/watching',
         search: 'backend.store.revision + 1 : request.afterRevision + 1',
         replacement: 'backend.store.revision + 1 : request.afterRevision + 2',
       },
@@ -117,7 +117,7 @@ export const vaultFaults: readonly SeededFault[] = [
     what: 'a watch that is resumed repeats the last change',
     patches: [
       {
-        file: 'vault/request/watching',
+        file: 'vault/request/watches/watching',
         search: 'backend.store.revision + 1 : request.afterRevision + 1',
         replacement: 'backend.store.revision + 1 : request.afterRevision',
       },

@@ -68,8 +68,14 @@ test.runIf(triesAll)('all seeded faults compile', () => {
 });
 
 test('a source location that is missing or ambiguous gives an error that names it', () => {
-  const patch = { file: 'vault/request/authorise', search: 'a < b', replacement: 'a > b' };
-  expect(() => patched('a = b', patch)).toThrow('src/vault/request/authorise.ts holds 0 times');
+  const patch = {
+    file: 'vault/request/authorisation/authorise',
+    search: 'a < b',
+    replacement: 'a > b',
+  };
+  expect(() => patched('a = b', patch)).toThrow(
+    'src/vault/request/authorisation/authorise.ts holds 0 times',
+  );
   expect(() => patched('a < b; a < b', patch)).toThrow('holds 2 times, not once: "a < b"');
 });
 

@@ -11,9 +11,9 @@ import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { EarlierReleases } from '../storage/earlier-releases.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { knownName } from '../tokens/known-name.ts';
-import type { ResponsePart } from './partial-response.ts';
+import type { ResponsePart } from './authorisation/partial-response.ts';
+import { RequestGuard } from './authorisation/request-guard.ts';
 import type { RequestDeps } from './request-deps.ts';
-import { RequestGuard } from './request-guard.ts';
 import type { AllowedRequest, AuthorisedRequest } from './resolved-request.ts';
 
 /** The context of a handler. Don't spread it: that would lose its getters. */

@@ -1,19 +1,19 @@
 import type { Consistency, VaultRequest } from '../contract/vault.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
+import { FOR_LEADER } from './authorisation/caller-check.ts';
 import type { TurnBudget } from './backpressure/turn-budget.ts';
-import { FOR_LEADER } from './caller-check.ts';
-import { holdDuringJump } from './hold-during-jump.ts';
-import { prepareLocalWrite } from './local-writes.ts';
-import type { Logins } from './logins.ts';
+import type { Logins } from './logins/logins.ts';
+import { prepareLogin } from './logins/prepare-login.ts';
 import { handleOpen } from './open-operations.ts';
-import { prepareLogin } from './prepare-login.ts';
 import { prepareRead, type RunDeps } from './prepare-read.ts';
-import { runWithRecheck } from './recheck.ts';
 import { forwardToLeader, type RequestDeps, type RunRequest } from './request-deps.ts';
 import { resolveRequest } from './resolve-request.ts';
 import { type AllowedRequest, runsOnLeader } from './resolved-request.ts';
-import { runAudited } from './run-audited.ts';
-import { mayIssueHere } from './unchecked-state.ts';
+import { holdDuringJump } from './routing/hold-during-jump.ts';
+import { runWithRecheck } from './routing/recheck.ts';
+import { prepareLocalWrite } from './writes/local-writes.ts';
+import { runAudited } from './writes/run-audited.ts';
+import { mayIssueHere } from './writes/unchecked-state.ts';
 
 const LINEARIZABLE: Consistency = { kind: 'linearizable' };
 const EVENTUAL: Consistency = { kind: 'eventual' };

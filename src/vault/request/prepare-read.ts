@@ -4,14 +4,14 @@ import type { Operation } from '../plugin/operations/define-operation.ts';
 import { type BoundRun, NEEDS_WRITE } from '../plugin/operations/operation-run.ts';
 import { writingRead } from '../plugin/operations/writing-read.ts';
 import { tenantOf } from '../records/namespace-record.ts';
+import { type CallerCheck, FOR_LEADER } from './authorisation/caller-check.ts';
 import type { ResponseBudget } from './backpressure/response-budget.ts';
-import { type CallerCheck, FOR_LEADER } from './caller-check.ts';
 import { HandlerContext } from './handler-context.ts';
-import { Recheck, requireFinal } from './recheck.ts';
 import { forwardToLeader, type RequestDeps, type RunRequest } from './request-deps.ts';
 import { resolveRequest } from './resolve-request.ts';
 import { type AllowedRequest, errorForCaller, withRevision } from './resolved-request.ts';
-import { type AuditedRunDeps, runAudited } from './run-audited.ts';
+import { Recheck, requireFinal } from './routing/recheck.ts';
+import { type AuditedRunDeps, runAudited } from './writes/run-audited.ts';
 
 const LINEARIZABLE: Consistency = { kind: 'linearizable' };
 

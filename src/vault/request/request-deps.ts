@@ -18,7 +18,7 @@ import type { StorageAccess } from '../storage/storage-access.ts';
 import type { Tenants } from '../tenants/tenants.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
 import type { Auditor } from './audit-records/auditor.ts';
-import type { FreshnessRules } from './freshness-rules.ts';
+import type { FreshnessRules } from './routing/freshness-rules.ts';
 
 export interface RequestDeps extends RecordsDeliveries {
   readonly operations: ReadonlyMap<string, Operation>;

@@ -9,18 +9,18 @@ import { writingRead } from '../plugin/operations/writing-read.ts';
 import { QuotaGate } from '../rate-limits/quota-gate.ts';
 import { TransactionRunner } from '../storage/transaction-runner.ts';
 import type { AuditedCall } from './audit-records/auditor.ts';
+import { CallerCheck } from './authorisation/caller-check.ts';
+import { type RefusedPath, refusalAt } from './authorisation/refused-path.ts';
 import { ResponseBudget } from './backpressure/response-budget.ts';
 import { TurnBudget } from './backpressure/turn-budget.ts';
-import { CallerCheck } from './caller-check.ts';
-import { EarlierAttempts } from './earlier-attempts.ts';
-import { noteAge } from './freshness-rules.ts';
-import { Logins } from './logins.ts';
-import { MovedRequests } from './moved-requests.ts';
+import { Logins } from './logins/logins.ts';
 import { type OperationDeps, prepareOperation } from './prepare-operation.ts';
-import { type RefusedPath, refusalAt } from './refused-path.ts';
 import type { RequestDeps, RunRequest } from './request-deps.ts';
 import { checkedPayload, Malformed } from './resolve-request.ts';
-import { WriteRunner } from './write-runner.ts';
+import { noteAge } from './routing/freshness-rules.ts';
+import { MovedRequests } from './routing/moved-requests.ts';
+import { EarlierAttempts } from './writes/earlier-attempts.ts';
+import { WriteRunner } from './writes/write-runner.ts';
 
 interface PreparedOperation {
   readonly operation: Operation;

@@ -6,7 +6,7 @@ import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { TouchedSecrets } from './audit-records/touched-secrets.ts';
-import type { ResponsePart } from './partial-response.ts';
+import type { ResponsePart } from './authorisation/partial-response.ts';
 import type { RequestDeps } from './request-deps.ts';
 
 /** A request whose operation, namespace and policy path have been looked up. */

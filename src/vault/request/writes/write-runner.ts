@@ -1,0 +1,501 @@
+import {
+  hex,
+  invariant,
+  KeyedMutex,
+  type Payload,
+  StrongroomError,
+  sliceCount,
+  unreachable,
+} from '../../../lib/index.ts';
+import { greatestAgeMs } from '../../../replication/regions/index.ts';
+import type { VaultRequest, VaultResponse } from '../../contract/vault.ts';
+import { activePerson } from '../../identity/active-person.ts';
+import type { CurrentGrant, ProofContext } from '../../plugin/logins/proof.ts';
+import type {
+  DelegatedRequest,
+  LoginContext,
+  ProcedureContext,
+} from '../../plugin/operations/contexts.ts';
+import type { BoundRun } from '../../plugin/operations/operation-run.ts';
+import { countedRoleOf, type QuotaGate } from '../../rate-limits/quota-gate.ts';
+import { authorOf } from '../../records/author.ts';
+import type { Caller } from '../../records/caller.ts';
+import { tenantOf } from '../../records/namespace-record.ts';
+import { MountStorage } from '../../storage/mount-storage.ts';
+import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
+import type {
+  RunOptions,
+  RunOutcome,
+  TransactionRunner,
+} from '../../storage/transaction-runner.ts';
+import type { Reserve } from '../../tenants/write-limits.ts';
+import { issueToken, type LoginIssuer } from '../../tokens/issue-token.ts';
+import { authorise, storedPaths } from '../authorisation/authorise.ts';
+import { authoriseAgain } from '../authorisation/authorise-again.ts';
+import { HandlerContext, WritingContext } from '../handler-context.ts';
+import { Proofs, type Proven } from '../logins/proofs.ts';
+import { Renewals } from '../logins/renewals.ts';
+import type { RequestDeps } from '../request-deps.ts';
+import {
+  type AllowedRequest,
+  type AuthorisedRequest,
+  type LoginRequest,
+  type ResolvedRequest,
+  withRevision,
+} from '../resolved-request.ts';
+import { GrowthGuard, type GrowthLimit } from './growth-guard.ts';
+import { proveLeadership } from './proven-refusal.ts';
+import { openReceipt, type ReceiptOwner, scopedRequestId, sealReceipt } from './receipts.ts';
+import { kindsByWrite, SettingWrite } from './setting-writes.ts';
+import { StoredIds } from './stored-ids.ts';
+
+type Identified = ResolvedRequest & { readonly caller?: Caller | undefined };
+
+/** Gives an auth method its storage, and the function that issues its token. */
+export type Issuing = (
+  storage: StorageTransaction,
+  issuer: LoginIssuer,
+) => Pick<LoginContext, 'storage' | 'issueToken'>;
+
+type Login = LoginRequest & { readonly issuing?: Issuing; readonly reserve?: Reserve | undefined };
+
+const issuingAtLeader: Issuing = (storage, issuer) => ({
+  storage,
+  issueToken: (grant) => issueToken(storage, issuer, grant),
+});
+
+/** Runs writes and procedures on the leader. The retry of a successful request gets the first response. */
+export class WriteRunner {
+  readonly #deps: RequestDeps;
+  readonly #runner: TransactionRunner;
+  readonly #latches = new KeyedMutex();
+  readonly #quotas: QuotaGate | undefined;
+  readonly #ids: StoredIds;
+  readonly #growth: GrowthGuard;
+  readonly #confirm: RunOptions<Payload>['confirm'] = (transaction, signal) =>
+    this.#deps.backend.confirmReads?.(transaction, signal);
+  readonly #settings: ReturnType<typeof kindsByWrite>;
+  readonly #proofs: Proofs;
+  readonly #renewals: Renewals;
+  readonly #handle: (request: VaultRequest) => Promise<VaultResponse>;
+
+  /**
+   * @param handle runs requests that procedures delegate.
+   * @param quotas absent for a runner that runs no procedures.
+   */
+  constructor(
+    deps: RequestDeps,
+    runner: TransactionRunner,
+    handle: (request: VaultRequest) => Promise<VaultResponse>,
+    quotas?: QuotaGate,
+  ) {
+    this.#quotas = quotas;
+    this.#handle = handle;
+    this.#ids = new StoredIds(deps);
+    this.#growth = new GrowthGuard(deps.backend);
+    this.#settings = kindsByWrite(deps.settings);
+    this.#proofs = new Proofs(deps);
+    this.#renewals = new Renewals(deps);
+    this.#deps = deps;
+    this.#runner = runner;
+  }
+
+  /** @param checkedAt the `sliceCount` when the caller was authorised. */
+  run(resolved: AllowedRequest | Login, checkedAt = sliceCount()): Promise<Payload> {
+    const renewal = isAuthorised(resolved) ? this.#renewals.of(resolved) : undefined;
+    if (renewal === undefined) return this.#run(resolved, checkedAt);
+    // The renewal check runs before the latch is taken, so that a hanging directory only delays its own users.
+    const request = { ...resolved, namespace: renewal.namespace, mount: renewal.mount };
+    const check = (c: ProofContext) => renewal.check(c);
+    return this.#proofs.with(request, check, (proven) => this.#run(resolved, checkedAt, proven));
+  }
+
+  async #run(
+    resolved: AllowedRequest | LoginRequest,
+    checkedAt: number,
+    proven?: Proven<(storage: StorageTransaction) => CurrentGrant>,
+  ): Promise<Payload> {
+    const scoped = requestIdOf(resolved);
+    let requestId: Uint8Array | undefined;
+    const latch = latchOf(resolved);
+    const turn = latch === undefined ? undefined : this.#latches.acquire(latch);
+    if (turn !== undefined) await turn;
+    try {
+      const { requestAgeMs = 0 } = resolved.request;
+      const { store } = this.#deps.backend;
+      // Only for a retry can there be an earlier attempt that this node doesn't know yet.
+      if (requestAgeMs > 0 && store.recalling !== undefined) await store.recalling;
+      requestId = scoped && this.#ids.of(scoped);
+      // The receipt is looked up inside the latch, so that a retry waits for the first attempt, and before the handler,
+      // whose check-and-set would fail the second time.
+      const previous = requestId && store.receiptOf(requestId);
+      if (requestId !== undefined && previous !== undefined) {
+        return this.#replayed(resolved, requestId, previous);
+      }
+      if (requestId !== undefined && store.mayHaveForgotten(requestId, requestAgeMs))
+        throw forgotten(resolved.operation.name);
+      const { run, name } = resolved.operation;
+      const limit = this.#growth.limitOf(resolved);
+      // Only the leader's runner commits, and so counts what is stored.
+      const finding =
+        this.#quotas && this.#deps.tenants.writes.of(resolved.operation, resolved.namespace);
+      const reserve = finding instanceof Promise ? await finding : finding;
+      if ('beforeCommit' in resolved) return await this.#login({ ...resolved, reserve }, requestId);
+      const kinds = this.#settings.get(name);
+      const setting = kinds && new SettingWrite(this.#deps, kinds, resolved);
+      switch (run.kind) {
+        case 'write': {
+          // The transaction is awaited in this function, because every additional async function costs another promise.
+          let context: WritingContext | undefined;
+          const work = (storage: StorageTransaction) => {
+            if (isAuthorised(resolved) && resolved.dependsOnStored)
+              this.#reauthorise(resolved, storage);
+            if (isAuthorised(resolved)) storage.author = authorOf(resolved.caller);
+            storage.isDiskFull = this.#growth.isDiskFull;
+            if (resolved.request.approved !== undefined) requireAsApproved(resolved, storage);
+            const known = new WritingContext(this.#deps, resolved, storage);
+            known.growthBytesMax = limit?.bytesMax;
+            context = known;
+            if (setting !== undefined)
+              return setting.write(known, (payload) => run.handle(known, payload));
+            if (proven === undefined) return run.handle(known, resolved.payload);
+            return proven.requireSame(storage).then(() => {
+              const grant = proven.found(storage);
+              return run.handle(known, resolved.payload, grant);
+            });
+          };
+          const { signal } = resolved.request;
+          const receipt = this.#receiptMaker(resolved, requestId);
+          // The pauses of others count, too, because this write may have waited for their latch or lock.
+          const reauthorise = () =>
+            sliceCount() !== checkedAt && isAuthorised(resolved)
+              ? authoriseAgain(this.#deps, resolved, this)
+              : undefined;
+          const options = {
+            tenant: tenantOf(resolved.namespace),
+            signal,
+            reauthorise,
+            requestId,
+            receipt,
+            admit: limit?.admit,
+            reserve,
+            confirm: this.#confirm,
+          };
+          const outcome = await this.#runner.run<Payload>(work, options);
+          // A replaced leader would confirm the deletion of a record that only its successor has. A request that a
+          // consistency rule has admitted may use older state.
+          if ('isUncommitted' in outcome && resolved.request.admitted === undefined)
+            await proveLeadership(this.#deps.backend, signal);
+          context?.followUp();
+          return this.#responseOf(outcome, resolved, requestId);
+        }
+        case 'procedure':
+          return await this.#runProcedure(resolved, run, requestId, { limit, reserve }, setting);
+        case 'read':
+        case 'login':
+        case 'node':
+          throw new StrongroomError('node.internal', `${name} is not a write`);
+        default:
+          return unreachable(run);
+      }
+    } catch (error) {
+      if (scoped !== undefined && requestId === scoped) this.#ids.failedUnkeyed(scoped);
+      throw error;
+    } finally {
+      if (latch !== undefined) this.#latches.release(latch);
+    }
+  }
+
+  /** Whether an earlier attempt succeeded and its response is still known. */
+  wasMade(resolved: Identified): boolean {
+    const requestId = requestIdOf(resolved);
+    return (
+      requestId !== undefined &&
+      this.#deps.backend.store.receiptOf(this.#ids.of(requestId)) !== undefined
+    );
+  }
+
+  /** Runs a login, after querying other servers if necessary. The retry of a successful one never gets here. */
+  async #login(resolved: Login, requestId: Uint8Array | undefined): Promise<Payload> {
+    const { operation, payload } = resolved;
+    const { run } = operation;
+    invariant(run.kind === 'login', 'Only a login has no caller', { operation: operation.name });
+    if (!('prove' in run))
+      return this.#decide(resolved, requestId, (context) => run.handle(context, payload));
+    return this.#proofs.with(
+      resolved,
+      (c) => run.prove(c, payload),
+      ({ found, requireSame }) =>
+        this.#decide(resolved, requestId, async (context) => {
+          await requireSame(context.storage);
+          return found(context);
+        }),
+    );
+  }
+
+  async #decide(
+    resolved: Login,
+    requestId: Uint8Array | undefined,
+    decide: (context: LoginContext) => Payload | Promise<Payload>,
+  ): Promise<Payload> {
+    const { namespace, mount, nowMs, request } = resolved;
+    const { authenticator, random, log, records, freshness } = this.#deps;
+    const { remoteAddress } = request;
+    const hasRule = greatestAgeMs(freshness.ruleOf(mount)) > 0;
+    const issuer = { authenticator, namespace, mount, random, nowMs, remoteAddress, hasRule };
+    const isNamed = resolved.operation.guessedName(resolved.payload) !== undefined;
+    const work = async (storage: StorageTransaction) => {
+      const countedRole = countedRoleOf(records, () =>
+        resolved.operation.roleOf(storage, mount, resolved.payload),
+      );
+      const issuing = (resolved.issuing ?? issuingAtLeader)(storage, issuer);
+      const response = await decide({
+        storage: new MountStorage(issuing.storage, mount.area(0)),
+        log,
+        signal: request.signal,
+        nowMs,
+        namespace,
+        mount,
+        random,
+        remoteAddress,
+        clientCertificates: request.clientCertificates ?? [],
+        earlierReleases: records.earlierReleases,
+        isReadOnly: resolved.issuing !== undefined,
+        activePerson: (home, id) => activePerson(storage, home, id),
+        issueToken: (grant) =>
+          issuing.issueToken({
+            ...grant,
+            ...(countedRole === undefined ? {} : { countedRole }),
+            ...(isNamed && grant.alias !== undefined ? { loginName: grant.alias.name } : {}),
+          }),
+      });
+      await resolved.beforeCommit(storage);
+      return response;
+    };
+    const outcome = await this.#runner.run<Payload>(work, {
+      tenant: tenantOf(namespace),
+      signal: request.signal,
+      requestId,
+      receipt: this.#receiptMaker(resolved, requestId),
+      admit: resolved.issuing === undefined ? this.#growth.limitOf(resolved)?.admit : undefined,
+      reserve: resolved.reserve,
+      confirm: this.#confirm,
+    });
+    // A batch token needs no commit, so a replaced leader would issue it for a role that its successor has deleted.
+    if ('isUncommitted' in outcome && resolved.issuing === undefined)
+      await proveLeadership(this.#deps.backend, request.signal);
+    return this.#responseOf(outcome, resolved, requestId);
+  }
+
+  async #runProcedure(
+    resolved: AllowedRequest,
+    run: Extract<BoundRun, { readonly kind: 'procedure' }>,
+    requestId: Uint8Array | undefined,
+    { limit, reserve }: { limit: GrowthLimit | undefined; reserve: Reserve | undefined },
+    setting: SettingWrite | undefined,
+  ): Promise<Payload> {
+    const { request, operation } = resolved;
+    const makeReceipt = this.#receiptMaker(resolved, requestId);
+    let revision: number = this.#deps.backend.store.revision;
+    let hasCommitted = false;
+    const transact: ProcedureContext['transact'] = async (work, options) => {
+      const responseOf = options?.answer;
+      let attempt: WritingContext | undefined;
+      const watched: typeof work = (storage) => {
+        if (isAuthorised(resolved)) storage.author = authorOf(resolved.caller);
+        storage.isDiskFull = this.#growth.isDiskFull;
+        if (!hasCommitted) requireAsApproved(resolved, storage);
+        if (setting === undefined) return work(storage);
+        attempt = new WritingContext(this.#deps, resolved, storage);
+        attempt.growthBytesMax = limit?.bytesMax;
+        return setting.transact(attempt, () => work(storage));
+      };
+      const outcome = await this.#runner.run(watched, {
+        tenant: tenantOf(resolved.namespace),
+        signal: request.signal,
+        admit: limit?.admit,
+        reserve,
+        confirm: this.#confirm,
+        ...(responseOf === undefined || makeReceipt === undefined
+          ? {}
+          : { requestId, receipt: (result) => makeReceipt(responseOf(result)) }),
+      });
+      if (outcome.kind === 'replayed') {
+        throw new StrongroomError(
+          'raft.outcome-unknown',
+          `The result of ${operation.name} is not known here: an earlier attempt succeeded, retry`,
+        );
+      }
+      attempt?.followUp();
+      revision = outcome.revision;
+      hasCommitted ||= outcome.isUncommitted !== true;
+      return outcome;
+    };
+    const delegate: ProcedureContext['delegate'] = async (delegated) =>
+      (await this.#handle(delegatedRequest(resolved, delegated))).payload;
+    const requireAllowed: ProcedureContext['requireAllowed'] = ({ exists, needsSudo }) => {
+      invariant(isAuthorised(resolved), 'Policies apply only to callers with a token');
+      const known = { checksExistence: false, exists: () => exists, needsSudo: () => needsSudo };
+      using storage = this.#deps.storage.view();
+      this.#reauthorise({ ...resolved, operation: { ...operation, ...known } }, storage);
+    };
+    const context = Object.assign(new HandlerContext(this.#deps, resolved, undefined), {
+      correlationId: request.correlationId,
+      transact,
+      delegate,
+      requireAllowed,
+      recordDelivery: this.#deps.recordDelivery,
+      admitCredentials: (wanted: object, source?: object) =>
+        setting?.protection?.admitCredentials(wanted, source),
+      admitLease: () => this.#quotas?.admitLease(operation, request, resolved.payload),
+    });
+    let { payload } = resolved;
+    if (setting !== undefined) {
+      using storage = this.#deps.storage.view();
+      payload = await setting.admit(new HandlerContext(this.#deps, resolved, storage));
+    }
+    const response = await run.handle(context, payload);
+    return withRevision(response, revision);
+  }
+
+  /** Checks the policies again, because the target may have been created or removed since the first check. */
+  #reauthorise(resolved: AuthorisedRequest, storage: StorageView): void {
+    const { mount, operation, payload, namespace } = resolved;
+    authorise({
+      operation,
+      caller: resolved.caller,
+      namespace,
+      policyPath: resolved.policyPath,
+      askedPath: resolved.request.askedPath,
+      otherPaths: storedPaths(resolved, (find) => find(storage)),
+      request: payload,
+      wrapMs: resolved.request.wrapMs,
+      approved: resolved.request.approved,
+      exists: () =>
+        (operation.engine === undefined || mount !== undefined) &&
+        operation.exists(storage, mount, payload, namespace),
+    });
+  }
+
+  #receiptMaker(
+    owner: ReceiptOwner,
+    requestId: Uint8Array | undefined,
+  ): ((response: Payload) => Uint8Array) | undefined {
+    if (requestId === undefined) return undefined;
+    return (response) => sealReceipt(this.#deps.records.barrier(), owner, requestId, response);
+  }
+
+  #responseOf(
+    outcome: RunOutcome<Payload>,
+    owner: ReceiptOwner,
+    requestId: Uint8Array | undefined,
+  ): Payload {
+    if (outcome.kind === 'done') return withRevision(outcome.result, outcome.revision);
+    invariant(requestId !== undefined, 'Only requests with an id are replayed');
+    return this.#replayed(owner, requestId, outcome);
+  }
+
+  #replayed(
+    owner: ReceiptOwner,
+    requestId: Uint8Array,
+    previous: { readonly revision: number; readonly receipt: Uint8Array | undefined },
+  ): Payload {
+    const barrier = this.#deps.records.barrier();
+    const response = openReceipt(barrier, owner, requestId, previous.receipt);
+    return withRevision(response, previous.revision);
+  }
+}
+
+function requireAsApproved(resolved: AllowedRequest, storage: StorageTransaction): void {
+  const { operation, mount, payload, request } = resolved;
+  const revision = request.approved?.revision;
+  if (revision !== undefined && mount !== undefined)
+    operation.requireAsApproved?.(storage, mount, payload, revision);
+}
+
+/** Builds a delegated request, with the client's address, trace and deadline, but only the new credentials. */
+function delegatedRequest(
+  { request, namespace }: AllowedRequest,
+  {
+    operation,
+    payload,
+    token,
+    clientCertificates,
+    asCallerIn,
+    undeleted,
+    isRepair,
+  }: DelegatedRequest,
+): VaultRequest {
+  const { correlationId, traceparent, traceId, remoteAddress, signal } = request;
+  return {
+    operation,
+    payload,
+    token: asCallerIn === undefined ? token : request.token,
+    // An approved request has its caller instead of a token. Its approval covers no further request.
+    approved: asCallerIn &&
+      request.approved && { caller: request.approved.caller, isApproved: () => false },
+    clientCertificates,
+    undeleted,
+    isRepair,
+    namespace: (asCallerIn ?? namespace).path,
+    requestId: undefined,
+    consistency: undefined,
+    correlationId,
+    traceparent,
+    traceId,
+    remoteAddress,
+    signal,
+  };
+}
+
+/** The error for a retry whose first attempt may be forgotten. Repeating it could overwrite a newer value. */
+function forgotten(operation: string): StrongroomError {
+  return new StrongroomError(
+    'raft.outcome-unknown',
+    `It is no longer known whether an earlier attempt at ${operation} succeeded: request ids are stored for a minute. Read the current state before you retry`,
+    { details: { isFinal: true } },
+  );
+}
+
+function isAuthorised(resolved: AllowedRequest | LoginRequest): resolved is AuthorisedRequest {
+  return 'caller' in resolved && resolved.caller !== undefined;
+}
+
+/** The internal form of the client's request id; undefined if there is none. */
+function requestIdOf(resolved: Identified): Uint8Array | undefined {
+  const { requestId } = resolved.request;
+  if (requestId === undefined || requestId.length === 0) return undefined;
+  const { operation, payload, namespace, caller } = resolved;
+  return scopedRequestId({
+    requestId,
+    tokenHash: caller?.hash ?? '',
+    namespace,
+    operation,
+    payload,
+  });
+}
+
+/** The latch of a write. Writes with the same one run one after the other, which avoids conflicts in the store. */
+function latchOf(resolved: AllowedRequest | LoginRequest): string | undefined {
+  const { mount, operation, payload, namespace, policyPath } = resolved;
+  // Logins and new certificates are independent of each other. Only a retry has to wait for its first attempt.
+  if ('beforeCommit' in resolved || operation.makesNew) return retryLatch(resolved);
+  const path = payload['path'];
+  if (typeof path === 'string' && mount !== undefined) {
+    return `${namespace.path}:${mount.path}:${path}`;
+  }
+  // A write whose path names no record, such as creating a token, can't conflict either.
+  if (operation.run.kind === 'write' && !namesRecord(operation.pathTemplate)) {
+    return retryLatch(resolved);
+  }
+  return `${namespace.path}:${policyPath}`;
+}
+
+/** The latch that makes a retry wait for its first attempt: the request id, if there is one. */
+function retryLatch({ request: { requestId } }: ResolvedRequest): string | undefined {
+  return requestId === undefined ? undefined : `request:${hex(requestId)}`;
+}
+
+function namesRecord(pathTemplate: string): boolean {
+  return pathTemplate.replace('{mount}', '').includes('{');
+}
