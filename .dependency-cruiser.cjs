@@ -323,7 +323,7 @@ const exceptions = [
   { from: '^src/cli/show-policy/show-policy\\.ts$', to: '^src/server/index\\.ts$' },
   { from: '^src/cli/policy-tests/check-expectations\\.ts$', to: '^src/server/index\\.ts$' },
   // A configuration file has the settings that plug-ins declare.
-  { from: '^src/cli/config-file/kinds\\.ts$', to: '^src/server/index\\.ts$' },
+  { from: '^src/cli/settings-file/kinds\\.ts$', to: '^src/server/index\\.ts$' },
   // Each kind of record declares whether it is exported.
   { from: '^src/cli/migration/export/left-behind\\.ts$', to: '^src/server/index\\.ts$' },
   // A ceremony reaches the HSM as a node does, by the node's own configuration.
@@ -435,7 +435,8 @@ forbidden.push({
 const vaultFloors = [
   'policy',
   'storage',
-  'records',
+  // One floor, because a mount has its way out, which reads the stored profile of its tenant.
+  '(records|egress)',
   'plugin',
   'contract',
   'consents',
@@ -500,7 +501,7 @@ const kv = '^src/plugins/engines/kv/';
 const opensSecrets = [
   '(guarded|links|rotation|import)/',
   'operations/(get|put|patch|delete|undelete|destroy|list|scan)(-(config|metadata|subkeys|versions))?\\.ts$',
-  'carry/(carry-secret|carry-value|staging)\\.ts$',
+  'move-copy/(move-copy-secret|move-copy-value|staging)\\.ts$',
   '(secret|write-version|change-metadata|change-versions|damaged-secret|kv-engine)\\.ts$',
   '((delivered|inventoried|missing|synced)-secrets|recognised-values|searched-fields)\\.ts$',
 ]

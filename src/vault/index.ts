@@ -77,6 +77,7 @@ export { restoreRequest } from './core-operations/settings/restore-request.ts';
 export { settingAt } from './core-operations/settings/setting-ref.ts';
 export { createVault } from './create-vault.ts';
 export { noteDeletion } from './deleted-items/deletion-notes.ts';
+export type { Egress, OutsideOnly } from './egress/egress.ts';
 export type { MountCompareOptions } from './going-back/compared-records.ts';
 export { itemAt } from './going-back/declared-kinds.ts';
 export { HeldBack } from './going-back/dependent-settings.ts';
@@ -324,7 +325,6 @@ export {
   waitingItem,
   waitingItems,
 } from './records/deleted-item.ts';
-export type { Egress, OutsideOnly } from './records/egress.ts';
 export {
   areLoginsClosed,
   clusterHold,

@@ -9,6 +9,7 @@ import type { ClusterControls } from './core-operations/cluster/cluster-controls
 import type { Refusals } from './core-operations/refusals.ts';
 import type { HistoryDeps } from './core-operations/settings/history-plugin.ts';
 import type { DeletedDeps } from './deleted-items/deleted-deps.ts';
+import type { EgressSource } from './egress/egress.ts';
 import type { IdentitySource } from './identity/identity-source.ts';
 import type { OperationPaths } from './mounts/operation-paths.ts';
 import type { EndOfNamespace } from './mounts/unmount.ts';
@@ -17,7 +18,6 @@ import type { RecordsDeliveries } from './plugin/hooks/outlet.ts';
 import { withCheck } from './plugin/logins/wrong-credentials.ts';
 import type { Plugin } from './plugin/plugin.ts';
 import type { AclSource } from './policy-store/acl-source.ts';
-import type { EgressSource } from './records/egress.ts';
 import type { RecordCache } from './storage/record-cache.ts';
 import type { StorageAccess } from './storage/storage-access.ts';
 import type { TransactionRunner } from './storage/transaction-runner.ts';

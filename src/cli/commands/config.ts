@@ -14,7 +14,7 @@ export const configCommands: CommandTable = {
       '--keys': 'also the configuration of keys and issuers, which applies only where they exist',
     },
     noPolicy,
-    run: async (cli) => (await import('../config-file/export-config.ts')).exportConfig(cli),
+    run: async (cli) => (await import('../settings-file/export-config.ts')).exportConfig(cli),
   },
   'config diff': {
     about: 'compare the settings with a file; exit status 3 if they differ',
@@ -22,7 +22,7 @@ export const configCommands: CommandTable = {
     flags: { '--partial': 'ignore the settings that are not in the file' },
     noPolicy,
     run: async (cli, file: string) =>
-      (await import('../config-file/apply-config.ts')).diffConfig(cli, file),
+      (await import('../settings-file/apply-config.ts')).diffConfig(cli, file),
   },
   'config apply': {
     about: 'show the changes that make the settings match a file, and apply them with --yes',
@@ -37,7 +37,7 @@ export const configCommands: CommandTable = {
     },
     noPolicy,
     run: async (cli, file: string) =>
-      (await import('../config-file/apply-config.ts')).applyConfig(cli, file),
+      (await import('../settings-file/apply-config.ts')).applyConfig(cli, file),
   },
   'config history': {
     about: 'show who changed which field of a setting, the latest change first',

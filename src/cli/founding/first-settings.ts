@@ -1,14 +1,14 @@
 import { hasCode, StrongroomError } from '../../lib/index.ts';
 import type { Founding } from '../../seal/ceremony/index.ts';
 import type { Cli } from '../cli.ts';
-import { readCredential, variableOf } from '../config-file/credentials.ts';
-import { kindNamed, pathOf } from '../config-file/kinds.ts';
-import { makePlan, requireFeasible } from '../config-file/plan.ts';
-import { PlanWriter } from '../config-file/plan-writer.ts';
-import { checkWrite, type FileEntry, readEntries } from '../config-file/read-entries.ts';
-import { YamlSource } from '../config-file/yaml-source.ts';
 import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
+import { readCredential, variableOf } from '../settings-file/credentials.ts';
+import { kindNamed, pathOf } from '../settings-file/kinds.ts';
+import { makePlan, requireFeasible } from '../settings-file/plan.ts';
+import { PlanWriter } from '../settings-file/plan-writer.ts';
+import { checkWrite, type FileEntry, readEntries } from '../settings-file/read-entries.ts';
+import { YamlSource } from '../settings-file/yaml-source.ts';
 
 export interface FirstSettings {
   /** The cluster file. */

@@ -11,6 +11,7 @@ import {
 } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
+import type { EgressSource } from '../egress/egress.ts';
 import { findLeftMount } from '../mounts/left-mounts.ts';
 import { type FoundKind, isOfMounts } from '../mounts/record-kinds.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
@@ -18,7 +19,6 @@ import type { EndedContext } from '../plugin/hooks/duty-context.ts';
 import type { RecordsDeliveries } from '../plugin/hooks/outlet.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { waitingItem } from '../records/deleted-item.ts';
-import type { EgressSource } from '../records/egress.ts';
 import { isHeld, postpone } from '../records/hold.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';

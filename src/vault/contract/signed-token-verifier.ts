@@ -1,4 +1,4 @@
-import type { Egress } from '../records/egress.ts';
+import type { Egress } from '../egress/egress.ts';
 import type { TrustedIssuer } from '../records/oauth-profile.ts';
 
 /** The claims of a token whose signature was verified. */

@@ -2,7 +2,7 @@ import type { Clock } from '../../lib/index.ts';
 import type { Gauge } from '../../lib/telemetry/index.ts';
 import type { LeaseDeferral } from '../../replication/regions/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
-import type { EgressSource } from '../records/egress.ts';
+import type { EgressSource } from '../egress/egress.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
 import type { LeaseEnder } from './lease-ender.ts';

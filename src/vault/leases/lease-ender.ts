@@ -1,8 +1,8 @@
 import { backoffMs, hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import type { LeaseDeferral } from '../../replication/regions/index.ts';
+import type { EgressSource } from '../egress/egress.ts';
 import type { LeaseContext, LeaseKind } from '../plugin/hooks/lease-kind.ts';
 import type { Plugin } from '../plugin/plugin.ts';
-import type { EgressSource } from '../records/egress.ts';
 import { isClusterHeld, isForeignLease, isHeld, requireNotHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { encodeRecord } from '../records/record-areas.ts';

@@ -1,6 +1,6 @@
 import { hasCode, hex, StrongroomError } from '../../lib/index.ts';
+import { closedEgress, type EgressSource } from '../egress/egress.ts';
 import type { Plugin } from '../plugin/plugin.ts';
-import { closedEgress, type EgressSource } from '../records/egress.ts';
 import { withManagedKeys } from '../records/managed-keys.ts';
 import {
   isAmongPaths,

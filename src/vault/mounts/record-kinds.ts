@@ -1,8 +1,8 @@
 import type { Location } from '../../barrier/index.ts';
 import { equalBytes, hex } from '../../lib/index.ts';
+import { closedEgress } from '../egress/egress.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import { waitingItem } from '../records/deleted-item.ts';
-import { closedEgress } from '../records/egress.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { withManagedKeys } from '../records/managed-keys.ts';
 import { type MountRef, mountRef, storedMounts } from '../records/mount-record.ts';

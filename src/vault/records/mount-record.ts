@@ -1,7 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { type Cancellation, hex } from '../../lib/index.ts';
+import { closedEgress, type Egress } from '../egress/egress.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
-import { closedEgress, type Egress } from './egress.ts';
 import type { ManagedKey } from './managed-key.ts';
 import { NamespaceRecords } from './namespace-records.ts';
 import { systemKind } from './record-areas.ts';

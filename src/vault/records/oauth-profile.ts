@@ -1,4 +1,4 @@
-import type { OutsideOnly } from './egress.ts';
+import type { OutsideOnly } from '../egress/egress.ts';
 
 /** Trust in an OAuth issuer, whose signed tokens work without a login. Stored under its name. */
 export interface OAuthProfile {

@@ -1,11 +1,11 @@
 import { type Cancellation, type Payload, type Random, StrongroomError } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import { leaseDeferralMsMax } from '../../replication/regions/index.ts';
+import type { Egress } from '../egress/egress.ts';
 import { notMounted } from '../mounts/mount-table.ts';
 import { requireUnlocked } from '../namespaces/namespace-registry.ts';
 import type { SecretGuard } from '../plugin/operations/secret-guard.ts';
 import type { Caller } from '../records/caller.ts';
-import type { Egress } from '../records/egress.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { EarlierReleases } from '../storage/earlier-releases.ts';

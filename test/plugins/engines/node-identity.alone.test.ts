@@ -13,8 +13,8 @@ import {
   googleEngine,
   serviceAccountEngine,
 } from '../../../src/plugins/engines/index.ts';
+import { closedEgress } from '../../../src/vault/egress/egress.ts';
 import { defineOperation, MountRecords, revision } from '../../../src/vault/index.ts';
-import { closedEgress } from '../../../src/vault/records/egress.ts';
 import { type ApiServer, startApiServer } from '../../harness/kubernetes/api-server.ts';
 import { tenant, tenantOf } from '../../harness/tenant-of.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';

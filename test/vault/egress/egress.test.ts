@@ -15,7 +15,7 @@ import {
   RotationHooks,
   rabbitmqEngine,
 } from '../../../src/plugins/engines/index.ts';
-import { closedEgress } from '../../../src/vault/records/egress.ts';
+import { closedEgress } from '../../../src/vault/egress/egress.ts';
 import { ROOT_NAMESPACE } from '../../../src/vault/records/record-areas.ts';
 import { startYieldingBroker } from '../../harness/outside.ts';
 import { json, startVault, type VaultFixture } from '../../harness/vault.ts';

@@ -3,8 +3,6 @@ import type { Plugin } from '../../../vault/index.ts';
 import { grantRule } from '../../../vault/index.ts';
 import { PasswordRotator, RotationOrder, whyUnchanged } from '../../account-rotation/index.ts';
 import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
-import { carryOperations } from './carry/carry-operations.ts';
-import { looseKind } from './carry/staging.ts';
 import { purgeSecret, replacingDamaged } from './damaged-secret.ts';
 import { diff } from './environments/diff.ts';
 import { previewPromotion } from './environments/preview-promotion.ts';
@@ -21,6 +19,8 @@ import { linkOperations } from './links/link-operations.ts';
 import { linkingPaths } from './links/permissions.ts';
 import { refreshKind } from './links/refresh.ts';
 import { secretNames as names, namingFolders, reportingFound } from './missing-secrets.ts';
+import { moveCopyOperations } from './move-copy/move-copy-operations.ts';
+import { looseKind } from './move-copy/staging.ts';
 import { deleteCurrent } from './operations/delete.ts';
 import { deleteMetadata } from './operations/delete-metadata.ts';
 import { deleteVersions } from './operations/delete-versions.ts';
@@ -138,7 +138,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       deleteMetadata(order),
       getConfig,
       putConfig,
-      ...carryOperations(order),
+      ...moveCopyOperations(order),
       diff,
       previewPromotion,
       promote,

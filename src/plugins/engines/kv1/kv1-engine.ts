@@ -16,7 +16,6 @@ import {
   secretAsBody,
   sensitivePageFields,
 } from '../../../vault/index.ts';
-import { plainCarryOperations } from '../kv/carry/carry-operations.ts';
 import { boundToVersions } from '../kv/guarded/index.ts';
 import { typeOption } from '../kv/kv-engine.ts';
 import {
@@ -27,6 +26,7 @@ import {
   scanResponse,
 } from '../kv/messages.ts';
 import { namingFolders, reportingFound, type SecretNames } from '../kv/missing-secrets.ts';
+import { plainMoveCopyOperations } from '../kv/move-copy/move-copy-operations.ts';
 import { valuesIn } from '../kv/recognised-values.ts';
 import { fieldsIn } from '../kv/searched-fields.ts';
 import { checkData, secretNotFound } from '../kv/secret.ts';
@@ -52,7 +52,7 @@ export function kv1Engine(): Plugin {
       list(),
       scan(),
       reportingFound(secretNames, remove()),
-      ...plainCarryOperations,
+      ...plainMoveCopyOperations,
       importPlain,
     ]),
     importers: { secret: plainImporter },

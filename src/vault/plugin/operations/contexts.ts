@@ -1,9 +1,9 @@
 import type { Uuid } from '../../../barrier/index.ts';
 import type { Cancellation, Payload, Random } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
+import type { Egress } from '../../egress/egress.ts';
 import type { IsApproved } from '../../policy/policy-rule.ts';
 import type { Caller } from '../../records/caller.ts';
-import type { Egress } from '../../records/egress.ts';
 import type { KnownIdentity } from '../../records/known-identity.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';

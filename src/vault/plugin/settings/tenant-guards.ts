@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isPayload, type Payload } from '../../../lib/index.ts';
 import { namesOwnMachine } from '../../../outbound/reach/index.ts';
+import type { Egress, OutsideOnly } from '../../egress/egress.ts';
 import { isOperator } from '../../records/caller.ts';
-import type { Egress, OutsideOnly } from '../../records/egress.ts';
 import type { WriteContext } from '../operations/contexts.ts';
 import type { MessageSpec } from '../operations/operation.ts';
 

@@ -1,12 +1,12 @@
 import { type Clock, RecentCache, SharedLimit, StrongroomError } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { SignedClaims, SignedTokenVerifier } from '../../contract/signed-token-verifier.ts';
+import type { EgressSource } from '../../egress/egress.ts';
 import type { OAuthProfiles } from '../../identity/oauth-profiles.ts';
 import { failedCheck, wrongCredentials } from '../../plugin/logins/wrong-credentials.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import { DEFAULT_POLICY_NAME } from '../../policy/default-policies.ts';
 import type { Caller } from '../../records/caller.ts';
-import type { EgressSource } from '../../records/egress.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import { type OAuthProfile, trustedIssuer } from '../../records/oauth-profile.ts';
 import { unstored } from '../../records/token-record.ts';

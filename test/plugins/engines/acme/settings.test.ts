@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../../src/lib/index.ts';
 import { rfc2136 } from '../../../../src/plugins/engines/acme/dns/rfc2136.ts';
 import { type Zone, zones } from '../../../../src/plugins/engines/acme/records.ts';
-import { closedEgress } from '../../../../src/vault/records/egress.ts';
+import { closedEgress } from '../../../../src/vault/egress/egress.ts';
 import { ROOT_NAMESPACE } from '../../../../src/vault/records/record-areas.ts';
 import { type AcmeVault, startAcmeVault } from './acme-vault.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Databases } from '../../../../src/plugins/engines/database/databases.ts';
 import { postgresql } from '../../../../src/plugins/engines/database/postgresql/postgresql.ts';
-import { closedEgress } from '../../../../src/vault/records/egress.ts';
+import { closedEgress } from '../../../../src/vault/egress/egress.ts';
 import { ROOT_NAMESPACE } from '../../../../src/vault/records/record-areas.ts';
 import { SteppedClock } from '../../../harness/stepped-clock.ts';
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { utf8Bytes } from '../../../../src/lib/index.ts';
 import { managedKeyPlugin, noHsms } from '../../../../src/vault/index.ts';
-import { config } from '../../../cli/config-file/config-command.ts';
+import { config } from '../../../cli/settings-file/config-command.ts';
 import { type CopyingVault, startCopyingVault } from '../../../harness/copies.ts';
 import { type GitlabVariables, startGitlabVariables } from '../../../harness/gitlab-variables.ts';
 import { addTenant } from '../../../harness/tenants.ts';

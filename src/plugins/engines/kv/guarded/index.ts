@@ -4,9 +4,9 @@
 export { withPresentLinks } from '../links/write-linked.ts';
 export { checkData, MAX_VERSIONS_MAX } from '../secret.ts';
 export { boundToVersions, requireAsApproved } from './as-approved.ts';
-export { carryOne } from './carry-one.ts';
-export type { Carry, Carrying } from './carry-rights.ts';
 export { listSecrets } from './list-secrets.ts';
+export { moveOrCopyOne } from './move-copy-one.ts';
+export type { MoveOrCopy, MoveOrCopyAction } from './move-copy-rights.ts';
 export { isSecretThere, readSecret, versionToRestore } from './read-secret.ts';
 export { undoVersions } from './undo-versions.ts';
 export { type VisibleFields, visibleVersion } from './visible-version.ts';

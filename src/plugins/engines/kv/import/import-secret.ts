@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { invalidRequest, StrongroomError } from '../../../../lib/index.ts';
 import type { StorageTransaction, WriteContext } from '../../../../vault/index.ts';
-import { leaveForLater } from '../carry/staging.ts';
 import { withSettings } from '../change-metadata.ts';
 import { deleteRecord, refreshLinking } from '../links/refresh.ts';
+import { leaveForLater } from '../move-copy/staging.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import {
   checkCustomMetadata,

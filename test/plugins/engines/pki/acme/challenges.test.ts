@@ -17,7 +17,7 @@ import type {
 import { checkChallenge } from '../../../../../src/plugins/engines/pki/acme/challenges/check-challenge.ts';
 import { Outside, outsideDefaults } from '../../../../../src/plugins/engines/pki/acme/outside.ts';
 import { AcmeProblem } from '../../../../../src/plugins/engines/pki/acme/problem.ts';
-import { closedEgress } from '../../../../../src/vault/records/egress.ts';
+import { closedEgress } from '../../../../../src/vault/egress/egress.ts';
 import { ROOT_NAMESPACE } from '../../../../../src/vault/records/record-areas.ts';
 import { type DnsServer, startDnsServer } from '../../../../harness/dns-server.ts';
 

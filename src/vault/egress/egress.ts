@@ -18,10 +18,10 @@ import {
   mayBeMetadata,
   namesOwnMachine,
 } from '../../outbound/reach/index.ts';
-import type { LeaseRecord } from './lease-record.ts';
-import type { NamespaceRef } from './namespace-record.ts';
-import { ROOT_NAMESPACE } from './record-areas.ts';
-import { isListed, overLimit, type TenantProfile } from './tenant-profile.ts';
+import type { LeaseRecord } from '../records/lease-record.ts';
+import type { NamespaceRef } from '../records/namespace-record.ts';
+import { ROOT_NAMESPACE } from '../records/record-areas.ts';
+import { isListed, overLimit, type TenantProfile } from '../records/tenant-profile.ts';
 
 type Rule = (address: string, host: string) => boolean;
 

@@ -1,11 +1,11 @@
 import { hex } from '../../../../lib/index.ts';
 import type { ProcedureContext, StorageTransaction } from '../../../../vault/index.ts';
 import type { RotationOrder } from '../../../account-rotation/index.ts';
-import { carrySecret } from '../carry/carry-secret.ts';
-import { carryValue, isOfValueAlone } from '../carry/carry-value.ts';
+import { moveOrCopySecret } from '../move-copy/move-copy-secret.ts';
+import { isOfValueAlone, moveOrCopyValue } from '../move-copy/move-copy-value.ts';
 import { moveRotation } from '../rotation/move-rotation.ts';
 import { requireAsApproved } from './as-approved.ts';
-import { type Carry, requireCarrying } from './carry-rights.ts';
+import { type MoveOrCopy, requireMoveOrCopy } from './move-copy-rights.ts';
 
 /**
  * Moves or copies one secret for a caller.
@@ -13,23 +13,23 @@ import { type Carry, requireCarrying } from './carry-rights.ts';
  * @returns whether versions were left out of a copy.
  * @throws StrongroomError
  */
-export async function carryOne(
+export async function moveOrCopyOne(
   context: ProcedureContext,
   order: RotationOrder,
-  requested: Pick<Carry, 'how' | 'from' | 'to'>,
+  requested: Pick<MoveOrCopy, 'how' | 'from' | 'to'>,
   answer?: () => { readonly carried: number },
 ): Promise<boolean> {
   const { secrets, nowMs } = context;
   const { from, to } = requested;
-  const carry = { ...requested, nowMs, secrets };
-  requireCarrying(carry);
+  const task = { ...requested, nowMs, secrets };
+  requireMoveOrCopy(task);
   const transact: ProcedureContext['transact'] = (run, options) =>
     context.transact((storage) => {
       requireAsApproved(storage, from, context.approvedRevision);
       return run(storage);
     }, options);
   if (isOfValueAlone(from, to)) {
-    await transact((storage) => carryValue(storage, carry), answer && { answer });
+    await transact((storage) => moveOrCopyValue(storage, task), answer && { answer });
     return false;
   }
   const withRotation = (storage: StorageTransaction) => {
@@ -37,8 +37,8 @@ export async function carryOne(
     secrets.require(to, { as: 'putRotation', creates: true });
     moveRotation(order, storage, from, to);
   };
-  return await carrySecret(
-    { ...carry, id: hex(context.random.bytes(8)), moveRotation: withRotation },
+  return await moveOrCopySecret(
+    { ...task, id: hex(context.random.bytes(8)), moveRotation: withRotation },
     transact,
     answer,
   );

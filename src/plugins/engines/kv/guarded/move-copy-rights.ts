@@ -4,11 +4,11 @@ import { isDeleted } from '../secret.ts';
 import type { SecretRecord, StoredVersion } from '../secret-record.ts';
 import type { Links } from '../version-content.ts';
 
-export type Carrying = 'move' | 'copy';
+export type MoveOrCopyAction = 'move' | 'copy';
 
 /** The move or copy of one secret. */
-export interface Carry {
-  readonly how: Carrying;
+export interface MoveOrCopy {
+  readonly how: MoveOrCopyAction;
   readonly from: SecretRef;
   readonly to: SecretRef;
   readonly nowMs: number;
@@ -25,7 +25,7 @@ export interface Carry {
  *
  * @throws StrongroomError `auth.permission-denied`
  */
-export function requireCarrying({ secrets, how, from, to }: Carry): void {
+export function requireMoveOrCopy({ secrets, how, from, to }: MoveOrCopy): void {
   const own = { as: how, fields: { to: `${to.mount.path}/${to.path}` } };
   // Mounts without versions have no separate path for moving and copying, so these always need the right to read.
   secrets.require(from, from.mount.type === 'kv' ? own : { as: 'get' });
@@ -49,9 +49,9 @@ export function requireCarrying({ secrets, how, from, to }: Carry): void {
  * A move must lose nothing, so it takes them along, unless the caller could get them at the target.
  * @throws StrongroomError `auth.permission-denied`
  */
-export function recordToCarry(carry: Carry, record: SecretRecord): SecretRecord {
-  const { secrets, how, from, to } = carry;
-  const gets = versionCheck(carry, record);
+export function recordForTarget(task: MoveOrCopy, record: SecretRecord): SecretRecord {
+  const { secrets, how, from, to } = task;
+  const gets = versionCheck(task, record);
   const hidden = new Set(
     record.versions.filter((one) => !one.destroyed && !gets('may', from, one)),
   );
@@ -72,31 +72,34 @@ export function recordToCarry(carry: Carry, record: SecretRecord): SecretRecord 
 }
 
 /** Whether the caller may learn that the target has the same values as the source, which would confirm a guess. */
-export function mayCompare(carry: Carry, record: SecretRecord): boolean {
-  const gets = versionCheck(carry, record);
+export function mayCompare(task: MoveOrCopy, record: SecretRecord): boolean {
+  const gets = versionCheck(task, record);
   return record.versions.every(
-    (one) => one.destroyed || (gets('may', carry.from, one) && gets('may', carry.to, one)),
+    (one) => one.destroyed || (gets('may', task.from, one) && gets('may', task.to, one)),
   );
 }
 
-/** Requires a plain put of a carried value at the target. @throws StrongroomError `auth.permission-denied` */
-export function requireCarriedValue(
-  { secrets, to }: Carry,
+/** Requires a plain put of a moved or copied value at the target. @throws StrongroomError `auth.permission-denied` */
+export function requireValueAtTarget(
+  { secrets, to }: MoveOrCopy,
   { data, links }: { readonly data: Uint8Array; readonly links?: Links },
 ): void {
   const fields = { data, ...(links && { links: Object.fromEntries(links) }) };
   const put = { as: 'put', creates: true, fields } as const;
-  // A target with versions is recorded by `completeCarrying`. The caller could write it with or without `cas`.
+  // A target with versions is recorded by `completeMoveOrCopy`. The caller could write it with or without `cas`.
   if (to.mount.type !== 'kv') secrets.write(to, put);
   else if (!secrets.may(to, put)) secrets.require(to, { ...put, fields: { ...fields, cas: 0 } });
 }
 
 /**
- * Requires a plain write of the carried settings, and records what happens to the source.
- * @param record undefined if only a value is carried.
+ * Requires a plain write of the settings at the target, and records what happens to the source.
+ * @param record undefined if only a value is moved or copied.
  * @throws StrongroomError `auth.permission-denied`
  */
-export function completeCarrying({ secrets, how, from, to }: Carry, record?: SecretRecord): void {
+export function completeMoveOrCopy(
+  { secrets, how, from, to }: MoveOrCopy,
+  record?: SecretRecord,
+): void {
   const entries = record?.customMetadata ?? {};
   const fields = {
     maxVersions: record?.maxVersions || undefined,
@@ -113,7 +116,7 @@ export function completeCarrying({ secrets, how, from, to }: Carry, record?: Sec
 }
 
 /** Returns a function that says whether plain requests get a version, if necessary after undeleting it. */
-function versionCheck({ secrets, nowMs }: Carry, { currentVersion }: SecretRecord) {
+function versionCheck({ secrets, nowMs }: MoveOrCopy, { currentVersion }: SecretRecord) {
   return (
     check: 'may' | 'mightIfApproved',
     secret: SecretRef,
@@ -128,7 +131,7 @@ function versionCheck({ secrets, nowMs }: Carry, { currentVersion }: SecretRecor
   };
 }
 
-function wouldReveal(how: Carrying, what: string): StrongroomError {
+function wouldReveal(how: MoveOrCopyAction, what: string): StrongroomError {
   return new StrongroomError(
     'auth.permission-denied',
     `Cannot ${how} the secret: this token may not read ${what}`,

@@ -12,7 +12,7 @@ import {
 } from '../../../../vault/index.ts';
 import { RotationOrder } from '../../../account-rotation/index.ts';
 import { warningsField } from '../../common-fields.ts';
-import { type Carry, type Carrying, carryOne } from '../guarded/index.ts';
+import { type MoveOrCopy, type MoveOrCopyAction, moveOrCopyOne } from '../guarded/index.ts';
 import { pathRequest } from '../messages.ts';
 import { secretsBelow } from './secrets-below.ts';
 
@@ -39,7 +39,7 @@ const FILTERED =
 
 const wholePath = { type: 'string', sensitive: true, approversRead: true, max: 4096 } as const;
 
-const carryRequest = message('KvCarryRequest', {
+const moveCopyRequest = message('KvCarryRequest', {
   ...pathRequest,
   path: { ...pathRequest.path, about: 'The secret, or with a final "/" a folder' },
   to: { ...wholePath, about: 'The new path, such as "secret/new/db"; a folder ends with "/"' },
@@ -51,7 +51,7 @@ const passedOver = message('KvPassedOver', {
   code: { type: 'string', about: 'The reason, as an error code' },
 });
 
-const carryResponse = message('KvCarryResponse', {
+const moveCopyResponse = message('KvCarryResponse', {
   revision,
   carried: { type: 'uint32', about: 'Number of secrets' },
   passedOver: { type: { list: { message: passedOver } }, about: 'Secrets that were skipped' },
@@ -61,8 +61,8 @@ const carryResponse = message('KvCarryResponse', {
 } satisfies MessageSpec);
 
 /** The operations `kv.move` and `kv.copy`. The caller doesn't see any values. */
-export const carryOperations = (order: RotationOrder): readonly Operation[] => [
-  carryOperation(
+export const moveCopyOperations = (order: RotationOrder): readonly Operation[] => [
+  moveCopyOperation(
     'move',
     {
       name: 'kv.move',
@@ -73,7 +73,7 @@ export const carryOperations = (order: RotationOrder): readonly Operation[] => [
     },
     order,
   ),
-  carryOperation('copy', {
+  moveCopyOperation('copy', {
     name: 'kv.copy',
     summary: 'Copies a secret or a folder, with all versions and metadata',
     pathTemplate: '{mount}/copy/{path}',
@@ -83,15 +83,15 @@ export const carryOperations = (order: RotationOrder): readonly Operation[] => [
 ];
 
 /** The operations that move and copy secrets of mounts without versions. */
-export const plainCarryOperations: readonly Operation[] = [
-  carryOperation('move', {
+export const plainMoveCopyOperations: readonly Operation[] = [
+  moveCopyOperation('move', {
     name: 'kv1.move',
     summary: 'Moves a secret or a folder, also to a mount with versions',
     pathTemplate: '{mount}/{path}',
     capability: 'delete',
     engine: 'kv1',
   }),
-  carryOperation('copy', {
+  moveCopyOperation('copy', {
     name: 'kv1.copy',
     summary: 'Copies a secret or a folder, also to a mount with versions',
     pathTemplate: '{mount}/{path}',
@@ -100,8 +100,8 @@ export const plainCarryOperations: readonly Operation[] = [
   }),
 ];
 
-function carryOperation(
-  how: Carrying,
+function moveCopyOperation(
+  how: MoveOrCopyAction,
   declared: Pick<
     Parameters<typeof defineOperation>[0],
     'name' | 'summary' | 'pathTemplate' | 'capability' | 'engine'
@@ -124,8 +124,8 @@ function carryOperation(
         ],
       };
     },
-    request: carryRequest,
-    response: carryResponse,
+    request: moveCopyRequest,
+    response: moveCopyResponse,
     run: {
       kind: 'procedure',
       async handle(context, request) {
@@ -137,8 +137,11 @@ function carryOperation(
             'Source and target do not match: a folder, with a final "/", needs a folder as its target, and a secret needs a name',
           );
         }
-        if (isFolder) return await carryFolder(context, order, { how, from, to }, request.after);
-        const isPartial = await carryOne(context, order, { how, from, to }, () => ({ carried: 1 }));
+        if (isFolder)
+          return await moveOrCopyFolder(context, order, { how, from, to }, request.after);
+        const isPartial = await moveOrCopyOne(context, order, { how, from, to }, () => ({
+          carried: 1,
+        }));
         return isPartial ? { carried: 1, warnings: [VERSIONS_LEFT_OUT] } : { carried: 1 };
       },
     },
@@ -176,10 +179,10 @@ async function targetOf(context: ProcedureContext, path: string): Promise<Secret
 }
 
 /** Moves or copies a limited number of a folder's secrets. Those that fail stay, and the others continue. */
-async function carryFolder(
+async function moveOrCopyFolder(
   context: ProcedureContext,
   order: RotationOrder,
-  { how, from, to }: Pick<Carry, 'how' | 'from' | 'to'>,
+  { how, from, to }: Pick<MoveOrCopy, 'how' | 'from' | 'to'>,
   start: string,
 ) {
   refuseInside(from, to);
@@ -208,7 +211,7 @@ async function carryFolder(
       // each time.
       if (to.mount.path === from.mount.path && targetPath.startsWith(from.path))
         throw alreadyInside();
-      const isPartial = await carryOne(context, order, {
+      const isPartial = await moveOrCopyOne(context, order, {
         how,
         from: { mount: from.mount, path },
         to: { mount: to.mount, path: targetPath },

@@ -3,16 +3,16 @@ import { pathSegments, type StorageTransaction } from '../../../../vault/index.t
 import { moveLeak } from '../../../features/index.ts';
 import { requireOpen, SECRET } from '../../kv1/plain-secret.ts';
 import {
-  type Carry,
-  type Carrying,
-  completeCarrying,
-  requireCarriedValue,
-} from '../guarded/carry-rights.ts';
-import { carryOwnLinks, moveSource } from '../links/carry-links.ts';
+  completeMoveOrCopy,
+  type MoveOrCopy,
+  type MoveOrCopyAction,
+  requireValueAtTarget,
+} from '../guarded/move-copy-rights.ts';
+import { moveOrCopyOwnLinks, moveSource } from '../links/move-copy-links.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import { isDeleted, kinds, Secret, secretNotFound, versionOf } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
-import { alreadyThere } from './carry-secret.ts';
+import { alreadyThere } from './move-copy-secret.ts';
 import { leaveForLater, type SecretLocation } from './staging.ts';
 
 /** Whether one of the mounts has no versions. Then only the current value is moved or copied. */
@@ -28,18 +28,18 @@ function isVersioned({ mount }: SecretLocation): boolean {
  * Moves or copies a secret from or to a mount without versions, in one transaction.
  * @throws StrongroomError `kv.not-found`, `kv.already-there`, `request.invalid` if a move would lose something
  */
-export function carryValue(storage: StorageTransaction, carry: Carry): void {
-  const { how, from, to, nowMs } = carry;
+export function moveOrCopyValue(storage: StorageTransaction, task: MoveOrCopy): void {
+  const { how, from, to, nowMs } = task;
   if (isVersioned(from)) {
-    carryOwnLinks(storage, carry);
-    if (how === 'move') moveSource(storage, carry);
+    moveOrCopyOwnLinks(storage, task);
+    if (how === 'move') moveSource(storage, task);
   }
   const data = isVersioned(from) ? currentOf(storage, from, how, nowMs) : plainOf(storage, from);
   try {
     // This comes first, so that an existing target isn't recorded as written. A refusal discards the transaction.
     put(storage, to, data, nowMs);
-    requireCarriedValue(carry, { data });
-    completeCarrying(carry);
+    requireValueAtTarget(task, { data });
+    completeMoveOrCopy(task);
   } finally {
     data.fill(0);
   }
@@ -62,7 +62,7 @@ function plainOf(storage: StorageTransaction, { mount, path }: SecretLocation): 
 function currentOf(
   storage: StorageTransaction,
   from: SecretLocation,
-  how: Carrying,
+  how: MoveOrCopyAction,
   nowMs: number,
 ): Uint8Array {
   const secret = new Secret(storage, from.mount, from.path);

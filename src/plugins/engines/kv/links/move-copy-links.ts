@@ -1,7 +1,7 @@
 import { invalidRequest, StrongroomError } from '../../../../lib/index.ts';
 import type { SecretGuard, StorageTransaction } from '../../../../vault/index.ts';
-import type { SecretLocation } from '../carry/staging.ts';
-import type { Carry, Carrying } from '../guarded/carry-rights.ts';
+import type { MoveOrCopy, MoveOrCopyAction } from '../guarded/move-copy-rights.ts';
+import type { SecretLocation } from '../move-copy/staging.ts';
 import { kinds, Secret } from '../secret.ts';
 import { encodeContent } from '../version-content.ts';
 import { withSourceMoved } from './declaration.ts';
@@ -19,8 +19,8 @@ const REWRITTEN_BYTES_MAX = 768 * 1024;
  *
  * @throws StrongroomError `kv.link-not-allowed`, `kv.link-broken`, `request.invalid`
  */
-export function carryOwnLinks(storage: StorageTransaction, carry: Carry): void {
-  const { how, from, to, nowMs, secrets } = carry;
+export function moveOrCopyOwnLinks(storage: StorageTransaction, task: MoveOrCopy): void {
+  const { how, from, to, nowMs, secrets } = task;
   const c = { storage, mount: from.mount, nowMs };
   const secret = new Secret(storage, from.mount, from.path);
   const content = secret.linked(secret.record(), nowMs);
@@ -47,8 +47,8 @@ export function carryOwnLinks(storage: StorageTransaction, carry: Carry): void {
  * @returns whether the secret is a source at its new path.
  * @throws StrongroomError `auth.permission-denied`, `request.invalid`, `request.too-large`
  */
-export function moveSource(storage: StorageTransaction, carry: Carry): boolean {
-  const { from, to, nowMs, secrets } = carry;
+export function moveSource(storage: StorageTransaction, task: MoveOrCopy): boolean {
+  const { from, to, nowMs, secrets } = task;
   const c = { storage, mount: from.mount, nowMs };
   const permissions = permissionsOf(c, from.path);
   if (permissions.length === 0) return false;
@@ -65,7 +65,7 @@ export function moveSource(storage: StorageTransaction, carry: Carry): boolean {
   writePermissions(c, to.path, permissions);
   let bytes = 0;
   for (const permission of permissions) {
-    bytes += redirect(storage, permission.to, carry);
+    bytes += redirect(storage, permission.to, task);
     if (bytes > REWRITTEN_BYTES_MAX) {
       throw new StrongroomError(
         'request.too-large',
@@ -77,7 +77,11 @@ export function moveSource(storage: StorageTransaction, carry: Carry): boolean {
 }
 
 /** Changes the source's path in all versions of a linking secret, so that a rollback works too. @returns the bytes. */
-function redirect(storage: StorageTransaction, path: string, { from, to, secrets }: Carry): number {
+function redirect(
+  storage: StorageTransaction,
+  path: string,
+  { from, to, secrets }: MoveOrCopy,
+): number {
   const secret = new Secret(storage, from.mount, path);
   let bytes = 0;
   for (const version of secret.record()?.versions ?? []) {
@@ -100,7 +104,7 @@ function isOwner(secrets: SecretGuard, secret: SecretLocation): boolean {
   return OWNER_NEEDS.every((plain) => secrets.may(secret, plain));
 }
 
-function staysInMount(how: Carrying, why: string): StrongroomError {
+function staysInMount(how: MoveOrCopyAction, why: string): StrongroomError {
   return invalidRequest(
     `Cannot ${how} the secret to another mount: ${why}, and links stay inside one mount; end them first`,
   );

@@ -2,13 +2,13 @@ import { equalBytes, type Payload, StrongroomError, utf8Bytes } from '../../../.
 import type { StorageTransaction } from '../../../../vault/index.ts';
 import { moveLeak, moveSyncs } from '../../../features/index.ts';
 import {
-  type Carry,
-  completeCarrying,
+  completeMoveOrCopy,
+  type MoveOrCopy,
   mayCompare,
-  recordToCarry,
-  requireCarriedValue,
-} from '../guarded/carry-rights.ts';
-import { carryOwnLinks, moveSource } from '../links/carry-links.ts';
+  recordForTarget,
+  requireValueAtTarget,
+} from '../guarded/move-copy-rights.ts';
+import { moveOrCopyOwnLinks, moveSource } from '../links/move-copy-links.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import { kinds, Secret, writeRecord } from '../secret.ts';
 import type { SecretRecord, StoredVersion } from '../secret-record.ts';
@@ -30,7 +30,7 @@ type Transact = <T>(
   options?: { readonly answer: (result: T) => Payload },
 ) => Promise<{ readonly result: T }>;
 
-interface CarryRequest extends Carry {
+interface MoveOrCopyRequest extends MoveOrCopy {
   /** The request's id, which distinguishes concurrent requests with the same target. */
   readonly id: string;
   /** Moves the secret's rotation. @throws StrongroomError if the caller may not set a rotation there. */
@@ -44,8 +44,8 @@ interface CarryRequest extends Carry {
  * @returns whether versions were left out.
  * @throws StrongroomError `auth.permission-denied`, `kv.not-found`, `kv.already-there`
  */
-export async function carrySecret(
-  request: CarryRequest,
+export async function moveOrCopySecret(
+  request: MoveOrCopyRequest,
   transact: Transact,
   answer?: () => Payload,
 ): Promise<boolean> {
@@ -67,30 +67,30 @@ class TooMuchAtOnce extends Error {}
 
 function finish(
   storage: StorageTransaction,
-  request: CarryRequest,
+  request: MoveOrCopyRequest,
   staged: ReadonlySet<string>,
 ): boolean {
   const { from, to, how, id } = request;
   const source = new Secret(storage, from.mount, from.path);
   const target = new Secret(storage, to.mount, to.path);
   const stored = source.requireRecord();
-  const record = recordToCarry(request, stored);
+  const record = recordForTarget(request, stored);
   if (target.isThere()) {
     if (how !== 'copy' || !mayCompare(request, record) || !isCopy(target, source, record))
       throw alreadyThere();
     // The target already is this copy, so the request is a retry and succeeds.
-    completeCarrying(request, record);
+    completeMoveOrCopy(request, record);
     return record !== stored;
   }
   if (record.versions.every(({ destroyed }) => destroyed))
-    requireCarriedValue(request, { data: utf8Bytes('{}') });
+    requireValueAtTarget(request, { data: utf8Bytes('{}') });
   if (staged.size > 0) requireOwnStage(storage, to, id);
   const missing = record.versions.filter(
     (candidate) => !isStaged(target, storage, to, candidate, staged),
   );
   const rest = stageWithin(storage, request, missing);
   if (rest.length < missing.length) throw new TooMuchAtOnce();
-  carryOwnLinks(storage, request);
+  moveOrCopyOwnLinks(storage, request);
   writeRecord(storage, to.mount, target, {
     ...record,
     isSource: how === 'move' && moveSource(storage, request),
@@ -101,7 +101,7 @@ function finish(
   if (how === 'move' && rotations.read({ storage, mount: from.mount }, from.path) !== undefined)
     request.moveRotation(storage);
   // This follows all other refusals, so that a skipped secret is not recorded as read or written.
-  completeCarrying(request, record);
+  completeMoveOrCopy(request, record);
   if (how === 'copy') return record !== stored;
   const version = record.currentVersion;
   moveLeak(storage, { ...from, version }, { ...to, version });
@@ -114,11 +114,14 @@ function finish(
 /** Copies data to the new path, where it is still invisible. @returns the copied versions. */
 function stage(
   storage: StorageTransaction,
-  request: CarryRequest,
+  request: MoveOrCopyRequest,
   staged: ReadonlySet<string>,
 ): readonly string[] {
   const { from, to } = request;
-  const record = recordToCarry(request, new Secret(storage, from.mount, from.path).requireRecord());
+  const record = recordForTarget(
+    request,
+    new Secret(storage, from.mount, from.path).requireRecord(),
+  );
   const target = new Secret(storage, to.mount, to.path);
   if (target.isThere()) throw alreadyThere();
   noteStaged(
@@ -136,7 +139,7 @@ function stage(
 /** Encrypts data for its new path, as much as fits into one transaction. @returns the copied versions. */
 function stageWithin(
   storage: StorageTransaction,
-  request: CarryRequest,
+  request: MoveOrCopyRequest,
   versions: readonly StoredVersion[],
 ): readonly StoredVersion[] {
   const { from, to } = request;
@@ -153,7 +156,7 @@ function stageWithin(
       return done;
     }
     if (data !== undefined) {
-      requireCarriedValue(request, decodeContent(data));
+      requireValueAtTarget(request, decodeContent(data));
       storage.put(to.mount.area(kinds.data), target.dataPath(version), data);
       data.fill(0);
     }
