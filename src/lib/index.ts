@@ -150,6 +150,7 @@ export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from 
 export { type OnBack, ReachabilityProbes } from './reachability-probes.ts';
 export { isReadFault, readAroundFaults } from './read-around-faults.ts';
 export { RecentCache } from './recent-cache.ts';
+export { isTooOld, RELEASES, tooOldReason } from './releases.ts';
 export { RequestPace } from './request-pace.ts';
 export { responseText } from './response-text.ts';
 export { safeForTerminal } from './safe-for-terminal.ts';

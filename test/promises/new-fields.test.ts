@@ -4,8 +4,9 @@ import descriptor from 'protobufjs/ext/descriptor/index.js';
 import { expect, test } from 'vitest';
 import { innerMessage, Messages, snakeCase } from '../../scripts/protocol/collect.ts';
 import { allGroups } from '../../scripts/protocol/stale-files.ts';
+import { RELEASES } from '../../src/lib/index.ts';
 import { type FieldSpec, type MessageSpec, nameOfMessage } from '../../src/vault/index.ts';
-import { FEATURES, RELEASES } from '../../src/vault/storage/data-formats.ts';
+import { FEATURES } from '../../src/vault/storage/data-formats.ts';
 import { recordedFile, releases } from './releases.ts';
 
 interface Named {

@@ -1,20 +1,8 @@
 /**
- * The data formats: which release writes each, and which features need it. Anything that an older release would misread
+ * The data formats, and the features that need each. Anything that an older release would misread
  * needs a new format.
  */
-
-/** The newest format of each release, the oldest release first. */
-export const RELEASES = {
-  '0.1.0': 1,
-  '0.1.1': 1,
-  '0.1.2': 2,
-  '0.1.3': 2,
-  '0.2.0': 4,
-  '0.2.1': 5,
-  '0.3.0': 6,
-  '0.4.0': 6,
-  '0.5.0': 6,
-} as const;
+import { RELEASES } from '../../lib/index.ts';
 
 /** The newest format that this release knows. */
 export const DATA_FORMAT: number = Math.max(...Object.values(RELEASES));

@@ -2,8 +2,8 @@
  * Warnings about what an earlier release would ignore after a rollback, as fields declare it with `since`. What that
  * release would misread or damage is refused instead: see `data-formats.ts`.
  */
-import { isPayload, type Payload } from '../../../lib/index.ts';
-import { allows, RELEASES } from '../../storage/data-formats.ts';
+import { isPayload, type Payload, RELEASES } from '../../../lib/index.ts';
+import { allows } from '../../storage/data-formats.ts';
 import type { EarlierReleases } from '../../storage/earlier-releases.ts';
 import { UNFINISHED_UPGRADE } from '../advice.ts';
 import type { FieldSpec, MessageSpec, NewerSetting } from './operation.ts';
