@@ -125,7 +125,6 @@ export { newPassword, warningsOfPolicy } from './password-policies/password-oper
 export {
   IGNORED_PARAMETERS,
   REPLICATED_SECRET_IDS,
-  UNFINISHED_UPGRADE,
   UNTESTED_PASSWORD,
 } from './plugin/advice.ts';
 export type {

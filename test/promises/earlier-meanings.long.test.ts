@@ -159,7 +159,7 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
     expect(await decisions(node)).toEqual([204, 204, ...OF_021.slice(2)]);
     expect(await doctor(node)).not.toHaveProperty('earlier-meanings');
     await setUp(node, '# parameters: 0.2.0\n');
-    expect(await warned(node, ROLE, { bind_login_to_token_cidrs: true })).toBe('204 0.2.1');
+    expect(await warned(node, ROLE, { bind_login_to_token_cidrs: true })).toBe('204');
     expect(await decisions(node)).toEqual(OF_020);
     // The refused login has not used up the secret id.
     expect(
@@ -174,21 +174,6 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
       expect(JSON.stringify(await back.must(http(`GET sys/policies/${list}/body`)))).not.toContain(
         'releases',
       );
-  });
-
-  test('that would miss a name with a slash warn until the upgrade is finished', async () => {
-    await using old = await nodeOf(V021);
-    await using node = await nodeOf(CURRENT, old);
-    for (const kind of ['entity', 'group']) {
-      expect(await warned(node, `identity/${kind}`, { name: 'plain' })).toBe('200');
-      expect(await warned(node, `identity/${kind}`, { name: 'org/a' })).toBe('200 0.2.1');
-      expect(await warned(node, `identity/${kind}/name/org/a`, {})).toBe('204 0.2.1');
-      const items = [{ importer: `identity.${kind}`, name: 'a', value: { name: 'org/b' } }];
-      const body = { mount: 'identity', items: btoa(JSON.stringify({ items })) };
-      expect(await warned(node, 'sys/import/store', body)).toBe('200 0.2.1');
-    }
-    await node.must(command('operator finish-upgrade --yes'));
-    expect(await warned(node, 'identity/group', { name: 'org/c' })).toBe('200');
   });
 
   test('in a namespace are named by doctor, and keep their meaning in another cluster', async () => {
@@ -271,93 +256,5 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
       expect(await warned(node, 'cubbyhole/a', { user: 'a' }, token)).toBe('204');
       expect(await warned(node, 'cubbyhole/a', { admin: 'a' }, token)).toBe('403');
     }
-  });
-});
-
-describe.runIf(softHsmInstalled)('going back', () => {
-  test('what 0.2.0 would ignore warns until the upgrade is finished', async () => {
-    await using old = await nodeOf(V020);
-    for (const type of ['pki', 'transit'])
-      await old.must(http(`POST sys/mounts/${type}`, { type }));
-    await old.must(
-      http('POST transit/keys/a', {
-        type: 'rsa-2048',
-        exportable: true,
-        allow_plaintext_backup: true,
-      }),
-    );
-    await old.must(http('GET transit/backup/a', undefined, { keep: { backup: 'data.backup' } }));
-    await using node = await nodeOf(CURRENT, old);
-    await node.must(http('POST transit/restore/b', { backup: '{backup}' }));
-    const approval =
-      'control_group = { factor "a" { identity { group_names = ["a"], approvals = 1 } } }';
-    await grant(node, 'asks', rule('secret/*', approval));
-    await node.must(http('POST sys/auth/userpass', { type: 'userpass' }));
-    const password = 'a long enough password';
-    await node.must(http('POST auth/userpass/users/ana', { password, policies: 'asks' }));
-    await node.must(
-      http('POST auth/userpass/login/ana', { password }, { keep: { ana: 'auth.client_token' } }),
-    );
-    const padded = { plaintext: 'YQ==', padding_scheme: 'pkcs1v15' };
-    const rollback = {
-      operation: 'kv.rollback',
-      request: '{"mount":"secret","path":"a","version":1}',
-    };
-    const writes = () =>
-      Promise.all([
-        warned(node, 'sys/policies/acl/a', {
-          policy: rule('cubbyhole/*', 'denied_parameters = { admin = [] }'),
-        }),
-        warned(node, `sys/mounts/${crypto.randomUUID()}`, { type: 'kmip' }),
-        warned(node, 'pki/config/acme', { max_ttl: '24h' }),
-        warned(node, 'transit/encrypt/b', padded),
-        warned(node, 'transit/encrypt/b', { batch_input: [padded] }),
-        warned(node, 'sys/control-group/ask', rollback, 'ana'),
-      ]);
-    const statuses = ['204', '204', '200', '200', '200', '200'];
-    expect(await writes()).toEqual(statuses.map((status) => `${status} 0.2.0`));
-    expect(await warned(node, 'sys/policies/acl/b', { policy: POLICIES.same })).toBe('204');
-    expect(await warned(node, 'transit/encrypt/b', { plaintext: 'YQ==' })).toBe('200');
-    await node.must(command('operator finish-upgrade --yes'));
-    expect(await writes()).toEqual(statuses);
-  });
-
-  test('what 0.2.1 would ignore warns, and it obeys the largest policies', async () => {
-    await using old = await nodeOf(V021);
-    await using node = await nodeOf(CURRENT, old);
-    const grace = async (at = node) =>
-      JSON.stringify(
-        await at.must({
-          call: 'consistency.set',
-          request: { outageMs: 3_600_000, outageLeaseGraceMs: 3_600_000 },
-        }),
-      );
-    expect(await grace()).toContain('release 0.2.1 would');
-    await node.must(http('POST sys/mounts/kmip', { type: 'kmip' }));
-    expect(await warned(node, 'kmip/scope/a', { unique_names: true })).toBe('204 0.2.1');
-    expect(await warned(node, 'sys/policies/acl/a', { policy: POLICIES.required })).toBe(
-      '204 0.2.1',
-    );
-
-    const line = (at: number) =>
-      `path "secret/data/a-team/${at}" { capabilities = ["create"] }\n`.padStart(64);
-    for (const [at, length] of [7_000, 8_500, 16_384].entries()) {
-      const policy = Array.from({ length }, (_, path) => line(path)).join('');
-      await grant(node, 'large', policy);
-      const { data } = (await node.must(http('GET sys/policies/acl/large'))) as {
-        data: { version: number; policy: string };
-      };
-      expect([data.version, data.policy === policy]).toEqual([at + 1, true]);
-    }
-    const write = (to: RecordedNode, at: number) =>
-      warned(to, `secret/data/a-team/${at}`, { data: { a: 'b' } }, 'large');
-    expect([await write(node, 16_383), await write(node, 16_384)]).toEqual(['200', '403']);
-    await using back = await nodeOf(V021, node);
-    expect([await write(back, 16_382), await write(back, 16_384)]).toEqual(['200', '403']);
-    await back.must(http('DELETE sys/policies/acl/large'));
-
-    await using again = await nodeOf(CURRENT, back);
-    await again.must(command('operator finish-upgrade --yes'));
-    expect(await grace(again)).not.toContain('rollback');
   });
 });

@@ -18,7 +18,7 @@ interface ProtocolFile {
 }
 interface Field extends Named {
   readonly message: string;
-  readonly since: readonly Exclude<FieldSpec['since'], undefined | readonly unknown[]>[];
+  readonly since: FieldSpec['since'];
 }
 
 const numbers = Object.keys(RELEASES);
@@ -33,35 +33,21 @@ test('the table has the releases of the changelog, and its formats are in order'
 });
 
 test('each field that the last release lacks names this release in `since`', () => {
-  expect(undeclaredAfter(releases.length - 1)).toEqual([]);
+  expect(newFields(({ since }) => since === numbers.at(-1))).toEqual([]);
 });
 
-test('the comparison finds the fields and operations that 0.3.0 added without `since`', () => {
-  const found = undeclaredAfter(numbers.indexOf('0.2.1'));
-  expect(found).toContain('KmipPutRoleRequest.replaceExisting');
-  expect(found).toContain('a request field of compromise.dismiss');
-  expect(found).not.toContain('KmipPutScopeRequest.uniqueNames');
+test('`since` marks only fields that the last release lacks', () => {
+  const fields = methods.flatMap(({ operation }) =>
+    [operation.request, operation.response].flatMap((spec) => fieldsIn(spec)),
+  );
+  const marked = fields.filter(({ since }) => since !== undefined);
+  expect(marked.filter(({ since }) => since !== numbers.at(-1))).toEqual([]);
+  expect(newFields(() => false).length > 0).toBe(marked.length > 0);
 });
 
-test('each declared warning has a field in the response, and an upgrade that can be unfinished', () => {
-  const formats = Object.values(RELEASES);
-  const withOwnFormat = numbers.filter((_, at) => formats[at] !== formats[at - 1]);
-  for (const { operation, request } of methods) {
-    const declared = fieldsIn(operation.request, request.name).flatMap(({ since }) => since);
-    for (const { release } of declared.filter((one) => typeof one === 'object')) {
-      expect(Object.keys(operation.response), `The response of ${operation.name}`).toContain(
-        'warnings',
-      );
-      expect(withOwnFormat, `${operation.name} needs a new data format`).toContain(release);
-    }
-  }
-});
-
-/** The fields that the release at this position lacks, and that name no later one. */
-function undeclaredAfter(at: number): readonly string[] {
-  const { messages, operations } = recordedProtocol(releases[at] ?? '');
-  const isDeclared = ({ since }: Field) =>
-    since.some((one) => numbers.indexOf(typeof one === 'string' ? one : one.release) > at);
+/** The fields that the last release lacks, and that are not declared. */
+function newFields(isDeclared: (field: Field) => boolean): readonly string[] {
+  const { messages, operations } = recordedProtocol(releases.at(-1) ?? '');
   const found = methods.flatMap(({ operation, request, response }) => {
     const sent = fieldsIn(operation.request, request.name);
     if (!operations.has(operation.name.toLowerCase())) {
@@ -78,8 +64,8 @@ function undeclaredAfter(at: number): readonly string[] {
 }
 
 function fieldsIn(spec: MessageSpec, message = nameOfMessage(spec)?.name ?? ''): readonly Field[] {
-  return Object.entries(spec).flatMap(([name, { type, since = [] }]) => [
-    { message, name, since: [since].flat() },
+  return Object.entries(spec).flatMap(([name, { type, since }]) => [
+    { message, name, since },
     ...fieldsIn(innerMessage(type) ?? {}),
   ]);
 }

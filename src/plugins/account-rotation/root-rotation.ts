@@ -105,7 +105,7 @@ export function rootRotation(options: RootRotationOptions): {
       request,
       response: {
         revision,
-        warnings: { type: { list: 'string' }, about: 'Warnings', since: '0.4.0' },
+        warnings: { type: { list: 'string' }, about: 'Warnings' },
       },
       run: {
         kind: 'procedure',

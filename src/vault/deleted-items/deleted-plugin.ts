@@ -69,8 +69,8 @@ const deletedItem = message('DeletedItem', {
   deletedAtMs: { type: 'uint64', about: 'When it was deleted' },
   purgeAtMs: { type: 'uint64', about: 'When it is purged, at the earliest' },
   needsConsent: { type: 'bool', about: 'It stays until the custodians consent to its purge' },
-  deletedBy: { type: 'string', since: '0.4.0', about: 'As `writtenBy` in a history of settings' },
-  entityId: { type: 'string', since: '0.4.0', about: 'The id of that entity' },
+  deletedBy: { type: 'string', about: 'As `writtenBy` in a history of settings' },
+  entityId: { type: 'string', about: 'The id of that entity' },
 });
 const items = {
   type: { list: { message: deletedItem } },
@@ -132,7 +132,7 @@ function list(deps: DeletedDeps): Operation {
         about: 'The `next` of the previous response',
       },
       limit: pageFields.limit,
-      settings: { type: 'bool', since: '0.4.0', about: 'Also list roles and groups' },
+      settings: { type: 'bool', about: 'Also list roles and groups' },
     },
     response: { revision, items, next: { type: 'string', about: 'Empty after the last page' } },
     run: {
@@ -207,7 +207,6 @@ function undelete(deps: DeletedDeps): Operation {
       },
       withoutTies: {
         type: 'bool',
-        since: '0.4.0',
         about: 'A group returns without its alias and its parent groups',
       },
     },

@@ -142,15 +142,6 @@ export const mountRequest = message('MountRequest', {
   pluginVersion,
   ...steeringFields,
 });
-const kmipType = {
-  release: '0.2.1',
-  earlierWould: 'not serve the kmip engine, so it refuses all settings for now',
-  when: (name: unknown) => name === 'kmip',
-} as const;
-export const mountEngineRequest: typeof mountRequest = message('MountRequest', {
-  ...mountRequest,
-  type: { ...mountRequest.type, since: kmipType },
-});
 export const tuneRequest = message('MountTuneRequest', {
   path,
   description: { ...description, optional: true },
@@ -170,12 +161,10 @@ export const mountResponse = message('MountResponse', {
   sealWrap,
   typeAlias: {
     type: 'string',
-    since: '0.4.0',
     about: "Vault's older name of the type, if it was created with that",
   },
   inertFlags: {
     type: { list: 'string' },
-    since: '0.4.0',
     about: 'Flags that it had before an import, and that have no effect here',
   },
   pluginName: { type: 'string', about: 'The external plug-in that serves it, if any' },

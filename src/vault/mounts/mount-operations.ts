@@ -115,7 +115,7 @@ function mountOperation(
       },
     },
     needsSudo: () => kind === 'auth',
-    request: kind === 'auth' ? messages.mountRequest : messages.mountEngineRequest,
+    request: messages.mountRequest,
     response: messages.mountResponse,
     run: {
       kind: 'write',

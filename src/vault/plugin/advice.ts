@@ -8,6 +8,3 @@ export const IGNORED_PARAMETERS = 'These parameters of connection_url have no ef
 /** The warning for an AppRole role that wants local secret ids. It is only advice, because the role works. */
 export const REPLICATED_SECRET_IDS =
   'local_secret_ids has no effect: secret ids are replicated, and work in every region of the cluster';
-
-/** Begins the warning for what an earlier release would ignore. It is only advice, because this release obeys it. */
-export const UNFINISHED_UPGRADE = 'The upgrade is not finished';

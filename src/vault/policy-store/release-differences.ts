@@ -1,14 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Steps } from '../../lib/index.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { FieldSpec } from '../plugin/operations/operation.ts';
 import { policyName } from '../plugin/operations/request-parameters.ts';
-import { rollbackWarnings } from '../plugin/operations/rollback-warnings.ts';
 import { isLimited } from '../policy/acl.ts';
 import { everyCapability, type PolicyRule, type RuleRelease } from '../policy/policy-rule.ts';
-import { hasLimits, limitsOf } from '../policy/rule-limits.ts';
-import { allows } from '../storage/data-formats.ts';
-import type { EarlierReleases } from '../storage/earlier-releases.ts';
+import { limitsOf } from '../policy/rule-limits.ts';
 import { type PolicyScope, routeTreeOf } from './lost-rules.ts';
 import type { RouteTree } from './route-tree.ts';
 
@@ -46,26 +42,6 @@ export class ReleaseDifferences {
       if (unchecked !== undefined) return unchecked;
     }
     return undefined;
-  }
-
-  /** Names the first rule that each release would read differently after a rollback. */
-  *warnings(rules: readonly PolicyRule[], earlier: EarlierReleases): Steps<readonly string[]> {
-    const warnings: string[] = [];
-    for (const release of ['0.2.0', '0.2.1'] as const) {
-      const next = release === '0.2.0' ? '0.2.1' : '0.3.0';
-      if (allows(earlier.allowedFormat, next)) continue;
-      for (const rule of rules.filter(hasLimits)) {
-        yield;
-        const name =
-          (release === '0.2.0' ? this.unknownTo020(rule) : undefined) ??
-          this.contradiction(rule, release);
-        if (name === undefined) continue;
-        const earlierWould = `ignore or misread the parameter ${JSON.stringify(name)} at path ${JSON.stringify(rule.path)}`;
-        warnings.push(...rollbackWarnings(earlier, { release: next, earlierWould }));
-        break;
-      }
-    }
-    return warnings;
   }
 
   /** Returns a parameter that matched nothing in 0.2.0, if the rule has one. */

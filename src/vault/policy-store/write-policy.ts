@@ -1,12 +1,10 @@
 import { eachInSteps, type Steps, StrongroomError } from '../../lib/index.ts';
 import type { WriteContext } from '../plugin/operations/contexts.ts';
-import { rollbackWarnings } from '../plugin/operations/rollback-warnings.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { lostRules, type PolicyScope } from './lost-rules.ts';
 import { addVersion, checkAndSet, currentVersion, versionsOf } from './policy-history.ts';
-import { ReleaseDifferences } from './release-differences.ts';
-import { needsParsing, recordOf, rulesInSteps, UNSTORED_RULES } from './stored-rules.ts';
+import { recordOf, rulesInSteps, UNSTORED_RULES } from './stored-rules.ts';
 import { DAY_MS } from './stored-uses.ts';
 import { failedTests } from './test-operation.ts';
 
@@ -94,16 +92,11 @@ function* fittingRecord(
 /** Warnings for the author of a policy that was written. */
 export function* warningsOf(
   { earlierReleases }: WriteContext,
-  { record, parsed }: WrittenPolicy,
+  { parsed }: WrittenPolicy,
   scope: PolicyScope,
 ): Steps<readonly string[]> {
   const rules = yield* rulesInSteps(parsed, earlierReleases);
-  const earlierWould = 'refuse all requests of tokens with a policy of this size';
   return [
-    ...(yield* new ReleaseDifferences(scope).warnings(rules, earlierReleases)),
-    ...(needsParsing(record)
-      ? rollbackWarnings(earlierReleases, { release: '0.2.1', earlierWould })
-      : []),
     ...(yield* lostRules(rules, scope)),
     ...(yield* failedTests(parsed.text, parsed.rules, scope)),
   ];

@@ -105,7 +105,7 @@ export const leaseQuota = message(
 );
 export const change = message('QuotaChangeResponse', {
   revision,
-  warnings: { ...warnings, since: '0.4.0' },
+  warnings,
 });
 
 const headersAlways = {

@@ -4,7 +4,6 @@ import { PROVEN } from '../../replication/regions/index.ts';
 import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
 import { Traffic } from '../core-operations/traffic/traffic.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
-import { warningOfRollback } from '../plugin/operations/rollback-warnings.ts';
 import { writingRead } from '../plugin/operations/writing-read.ts';
 import { QuotaGate } from '../rate-limits/quota-gate.ts';
 import { TransactionRunner } from '../storage/transaction-runner.ts';
@@ -146,8 +145,7 @@ export class Requests {
   }
 
   #prepare(operation: Operation): PreparedOperation {
-    const prepared = prepareOperation(this.deps, this.#runParts, operation);
-    const run = warningOfRollback(this.deps.records.earlierReleases, operation.request, prepared);
+    const run = prepareOperation(this.deps, this.#runParts, operation);
     return { operation, run, metrics: this.#metrics.of(operation.name) };
   }
 }

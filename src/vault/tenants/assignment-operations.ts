@@ -16,7 +16,7 @@ interface Assignment {
   readonly profile: string;
 }
 
-const profile = { type: 'string', max: 128, since: '0.4.0', about: 'The profile' } as const;
+const profile = { type: 'string', max: 128, about: 'The profile' } as const;
 const defaultProfile = { ...profile, about: 'The profile of new tenants; "": none' } as const;
 const CONFIG = { pathTemplate: 'sys/tenants/config', rootNamespaceOnly: true } as const;
 
@@ -43,7 +43,7 @@ const assignments = new NamedRecords<Assignment, 'namespace'>({
   what: 'Assignment',
   noun: "tenant's assignment",
   path: 'sys/tenants/assignments/{name}',
-  request: { name: { type: 'string', max: 128, since: '0.4.0', about: 'A top-level namespace' } },
+  request: { name: { type: 'string', max: 128, about: 'A top-level namespace' } },
   store,
   readableFields: { profile },
   setting: { refersTo: { profile: 'tenant.putProfile' }, isImplied: true },

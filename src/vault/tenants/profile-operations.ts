@@ -22,7 +22,6 @@ const list = (about: string) =>
 const name = {
   type: 'string',
   max: 128,
-  since: '0.4.0',
   about: 'The name of the profile',
 } as const;
 const fields = {

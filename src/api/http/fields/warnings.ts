@@ -2,7 +2,6 @@ import {
   IGNORED_PARAMETERS,
   isAboutAbsentPolicy,
   REPLICATED_SECRET_IDS,
-  UNFINISHED_UPGRADE,
   UNTESTED_PASSWORD,
 } from '../../../vault/index.ts';
 import type { HttpCall } from '../http-call.ts';
@@ -43,7 +42,6 @@ export function onlyWarnings(
       (text) =>
         text.startsWith(UNTESTED_PASSWORD) ||
         text.startsWith(IGNORED_PARAMETERS) ||
-        text.startsWith(UNFINISHED_UPGRADE) ||
         text === REPLICATED_SECRET_IDS ||
         isAboutAbsentPolicy(text),
     );

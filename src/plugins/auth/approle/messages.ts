@@ -67,10 +67,7 @@ export const roleChange = {
   ...tokenSettings,
   roleId: { ...roleId, optional: true },
   localSecretIds,
-  bindLoginToTokenCidrs: {
-    ...bindLoginToTokenCidrs,
-    since: { release: '0.3.0', earlierWould: 'accept logins outside token_bound_cidrs' },
-  },
+  bindLoginToTokenCidrs,
 } as const satisfies MessageSpec;
 export const readableRole = {
   ...roleFields,

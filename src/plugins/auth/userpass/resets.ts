@@ -30,7 +30,7 @@ import {
 
 const path = 'auth/{mount}/users/{user}/reset';
 const RESET_MS = 3 * 86_400_000;
-const temporaryField = { ...password, since: '0.4.0', about: 'The temporary password' } as const;
+const temporaryField = { ...password, about: 'The temporary password' } as const;
 
 /** It has no deadline, which earlier releases could not handle. A user has at most one, and it is deleted with them. */
 export const resetKind: RecordKind = {
@@ -114,7 +114,7 @@ function cancelReset(): Operation {
     pathTemplate: path,
     capability: 'delete',
     auth: 'userpass',
-    request: { ...named, user: { ...named.user, since: '0.4.0' } },
+    request: named,
     response: { revision },
     run: {
       kind: 'write',

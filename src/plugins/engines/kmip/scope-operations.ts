@@ -26,10 +26,7 @@ export const inScope = {
   scope: { type: 'string', max: 128, isName: true, about: 'The scope' },
 } as const;
 
-const uniqueNames = {
-  ...flag('Refuse a Name that another object of the same type has'),
-  since: { release: '0.3.0', earlierWould: 'ignore unique_names' },
-} as const;
+const uniqueNames = flag('Refuse a Name that another object of the same type has');
 
 export const listing = {
   engine: 'kmip',

@@ -72,7 +72,6 @@ export const patchRequest = {
     type: 'bool',
     optional: true,
     inRules: { scope: 'none' },
-    since: '0.4.0',
     about: "`cas` is not the writer's own, so it does not satisfy `cas_required`",
   },
 } as const satisfies MessageSpec;

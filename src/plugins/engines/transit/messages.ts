@@ -39,14 +39,6 @@ export const paddingScheme = {
   max: 16,
   about: 'For RSA: "oaep" (default), or "pkcs1v15" with a key from another vault or a backup',
 } as const;
-export const encryptPaddingScheme = {
-  ...paddingScheme,
-  since: {
-    release: '0.2.1',
-    earlierWould: 'not decrypt ciphertext with the padding "pkcs1v15"',
-    when: (scheme: unknown) => scheme !== '' && String(scheme).toLowerCase() === 'pkcs1v15',
-  },
-} as const;
 /** The request field with the plaintext. It is optional, so that an empty message differs from a missing one. */
 export const plaintext = {
   type: 'bytes',

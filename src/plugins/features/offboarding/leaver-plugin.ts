@@ -74,7 +74,6 @@ const found = {
   },
   groupsBelow: {
     type: { list: 'string' },
-    since: '0.4.0',
     about:
       'The first 100 groups of namespaces inside this one that contain the user, each after its namespace. Offboarding ends these rights, too',
   },

@@ -25,7 +25,6 @@ export const selection = {
   },
   sameServer: {
     type: 'bool',
-    since: '0.4.0',
     about: 'Skip what would give a static role or library a server with another address',
   },
 } as const satisfies MessageSpec;

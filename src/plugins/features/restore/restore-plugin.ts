@@ -123,7 +123,6 @@ function fileOperations(sessions: Sessions): readonly Operation[] {
         source: {
           type: 'string',
           max: 256,
-          since: '0.4.0',
           about: 'A name from `restore.listSources`; then upload only the empty chunk',
         },
       },
@@ -151,7 +150,7 @@ function fileOperations(sessions: Sessions): readonly Operation[] {
         sha256: { type: 'string', about: 'After the last chunk: the digest of the file' },
         takenAtMs: { type: 'uint64', about: 'After the last chunk: when it was taken' },
         warnings: { type: { list: 'string' }, sensitive: true, about: 'Warnings about its origin' },
-        isReading: { type: 'bool', since: '0.4.0', about: 'Send the empty chunk again' },
+        isReading: { type: 'bool', about: 'Send the empty chunk again' },
       },
       run: {
         kind: 'procedure',

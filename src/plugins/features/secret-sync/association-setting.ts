@@ -22,7 +22,6 @@ import { at, type Named, PATH, requireDestination } from './sync-requests.ts';
 
 const path = {
   ...secretFields.secretName,
-  since: '0.4.0',
   about: 'The path of the secret, with its mount',
 } as const;
 const named = { ...destinationFields, path } as const;

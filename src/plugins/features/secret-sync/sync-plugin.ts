@@ -186,7 +186,7 @@ function putOperation(copier: Syncer, how: 'put' | 'patch'): Operation {
       resume: resumeField,
       reuseCredentials: weakeningFields.reuseCredentials,
     },
-    response: { ...messages.destinationResponse, warnings: { ...warnings, since: '0.4.0' } },
+    response: { ...messages.destinationResponse, warnings },
     run: {
       kind: 'write',
       async handle(c, request) {

@@ -93,7 +93,6 @@ export const agent = message('AgentResponse', {
   ownCeilingPolicies: {
     type: { list: 'string' },
     httpName: [],
-    since: '0.4.0',
     about: 'The ceiling policies as they were written',
   },
   noDefaultCeilingPolicy: { type: 'bool', about: 'Whether the default ones are left out' },

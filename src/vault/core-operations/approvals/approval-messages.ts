@@ -59,14 +59,7 @@ const requestFields = {
 } as const satisfies MessageSpec;
 
 export const askRequest = {
-  operation: {
-    ...operation,
-    since: {
-      release: '0.2.1',
-      earlierWould: 'run this request even if its secrets have changed since it was submitted',
-      when: (name: unknown) => /^kv1?\.(rollback|move|copy|promote)$/.test(String(name)),
-    },
-  },
+  operation,
   request: {
     type: 'string',
     sensitive: true,

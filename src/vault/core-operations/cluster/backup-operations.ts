@@ -106,7 +106,6 @@ const past = message('ClusterPastBackup', {
   },
   attempt: {
     type: 'uint64',
-    since: '0.4.0',
     about: "Its number among the cluster's backups; 0: unknown",
   },
 });
@@ -154,7 +153,6 @@ const makeBackupResponse = {
   askedAtMs: { type: 'uint64', about: "When it was requested, by the leader's clock" },
   attempt: {
     type: 'uint64',
-    since: '0.4.0',
     about: 'The requested backup is the first one with this number or a higher one',
   },
 } as const satisfies MessageSpec;

@@ -53,13 +53,11 @@ const member = message('ClusterMember', {
   checkedAtMs: {
     type: 'uint64',
     optional: true,
-    since: '0.4.0',
     about: 'When its state last passed a check; 0: not since its start; absent: unknown',
   },
   levelDbFault: {
     type: 'string',
     optional: true,
-    since: '0.4.0',
     about: "Why its LevelDB lacks Strongroom's fixes; empty: it has them; absent: unknown",
   },
 });
@@ -98,7 +96,6 @@ export const preferRegionRequest = {
   region: {
     type: 'string',
     max: 128,
-    since: { release: '0.2.1', earlierWould: 'ignore the preferred region' },
     about: 'A region with a voter; empty: no preference',
   },
   holdDownMs: {
@@ -249,7 +246,6 @@ export const scrubResponse = {
 export const verifyRequest = {
   progressOnly: {
     type: 'bool',
-    since: '0.4.0',
     about: 'Starts no check, and reports the progress of the last one',
   },
 } as const satisfies MessageSpec;
@@ -270,7 +266,6 @@ export const except = {
   type: { list: 'string' },
   max: 64,
   itemMax: 1024,
-  since: '0.4.0',
   about: 'Paths that are not carried forward, each with its namespace in front',
 } as const;
 

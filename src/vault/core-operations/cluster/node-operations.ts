@@ -61,7 +61,6 @@ const configuration = {
   apiPlaintext: { type: 'bool', about: 'Whether clients connect without TLS' },
   apiCertificateEndsMs: {
     type: 'uint64',
-    since: '0.4.0',
     about: 'When the certificate of api.tls that it serves expires; 0: it has none',
   },
   peerAddress: { type: 'string', about: 'Its address for other nodes' },

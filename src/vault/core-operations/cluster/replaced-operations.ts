@@ -9,18 +9,15 @@ import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import { except } from './cluster-messages.ts';
 
 const id = { type: 'string', max: 64, about: 'Id of the replaced state' } as const;
-const since = '0.4.0';
 const inSteps = {
   type: 'bool',
-  since,
   about: 'Respond after one step, with its findings',
 } as const;
 const progress = {
   type: 'string',
-  since,
   about: 'How far it is; empty after the last step',
 } as const;
-const cursor = { type: 'string', max: 64, since, about: 'Where the next step begins' } as const;
+const cursor = { type: 'string', max: 64, about: 'Where the next step begins' } as const;
 
 const listRequest = { inSteps, cursor } as const satisfies MessageSpec;
 const carryRequest = { id, except, inSteps } as const satisfies MessageSpec;
@@ -32,7 +29,6 @@ const state = message('ClusterReplacedState', {
   revived: {
     type: { list: 'string' },
     sensitive: true,
-    since,
     about: 'Up to 20 revocations that the restore undid, and that cannot be carried forward',
   },
 });
@@ -58,7 +54,6 @@ const carryResponse = {
   warnings: {
     type: { list: 'string' },
     sensitive: true,
-    since,
     about: 'The exceptions that matched nothing',
   },
 } as const satisfies MessageSpec;

@@ -20,11 +20,6 @@ const name = {
   about: 'The name; case-insensitive',
   folded: foldedName,
 } as const;
-export const nameWithSlash = {
-  release: '0.3.0',
-  earlierWould: 'not apply restrictions for "name/+" or with templates to a name that contains "/"',
-  when: (value: unknown): boolean => typeof value === 'string' && value.includes('/'),
-} as const;
 const accessor = {
   type: 'string',
   max: 128,
@@ -93,7 +88,7 @@ export const madeEntity = message('IdentityMadeResponse', made, () => ({ aliases
 
 export const putEntityRequest = message('EntityPutRequest', {
   id,
-  name: { ...name, since: nameWithSlash },
+  name,
   ...settings,
   disabled: { type: 'bool', optional: true, about: 'Whether its logins and tokens are refused' },
   ...steeringFields,
@@ -251,7 +246,7 @@ export const madeAlias = message('AliasMadeResponse', {
   revision,
   id,
   canonicalId: { type: 'string', about: 'The entity or group that it belongs to' },
-  warnings: { ...warnings, since: '0.4.0' },
+  warnings,
 });
 
 export const lookupRequest = message('IdentityLookupRequest', {
@@ -264,7 +259,7 @@ export const lookupRequest = message('IdentityLookupRequest', {
 
 export const putGroupRequest = message('GroupPutRequest', {
   id,
-  name: { ...name, since: nameWithSlash },
+  name,
   type: { type: 'string', max: 16, about: '"internal", or "external": members come from logins' },
   ...settings,
   memberEntityIds: {

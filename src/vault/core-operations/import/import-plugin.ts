@@ -20,7 +20,6 @@ import { type MessageOf, message } from '../../plugin/messages/message.ts';
 import type { ProcedureContext, ReadContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
-import { nameWithSlash } from '../identity/identity-messages.ts';
 import { lockoutImporter } from '../lockout/lockout-importer.ts';
 import { cutOver } from './cut-over.ts';
 import { begun, readState, requireRun, writeState } from './import-state.ts';
@@ -187,7 +186,6 @@ function store({ plugins }: ImportDeps): Operation {
         type: 'bytes',
         sensitive: true,
         max: 3584 * 1024,
-        since: { ...nameWithSlash, when: importsNameWithSlash },
         about: 'JSON: {"items": [{"importer", "name", "value"}]}. The value null removes an item',
       },
     },
@@ -340,21 +338,6 @@ function itemsIn(bytes: Uint8Array): readonly SentItem[] {
   const items = isUtf8(bytes) && jsonObjectIn(utf8Text(bytes))?.['items'];
   if (Array.isArray(items) && items.length <= ITEMS_MAX && items.every(isItem)) return items;
   throw invalidRequest(`Invalid request: "items" must be a list of at most ${ITEMS_MAX} items`);
-}
-
-function importsNameWithSlash(items: unknown): boolean {
-  const text = textOf(items);
-  const list = text.includes('"identity.') && jsonObjectIn(text)?.['items'];
-  const hasSlash = ({ importer, value }: SentItem) =>
-    (importer === 'identity.entity' || importer === 'identity.group') &&
-    isPayload(value) &&
-    nameWithSlash.when(value['name']);
-  return Array.isArray(list) && list.filter(isItem).some(hasSlash);
-}
-
-/** Tolerates invalid UTF-8, which the operation itself refuses. */
-function textOf(bytes: unknown): string {
-  return bytes instanceof Uint8Array ? new TextDecoder().decode(bytes) : '';
 }
 
 function isItem(item: unknown): item is SentItem {

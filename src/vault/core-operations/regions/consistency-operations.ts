@@ -65,10 +65,6 @@ export const changes = {
   outageLeaseGraceMs: {
     ...rule.outageLeaseGraceMs,
     optional: true,
-    since: {
-      release: '0.3.0',
-      earlierWould: 'ignore the lease grace, and revoke the expired leases of a cut-off region',
-    },
   },
 } as const;
 const warnings = {

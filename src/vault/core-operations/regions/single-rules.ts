@@ -33,7 +33,6 @@ const writing = { rootNamespaceOnly: true, needsSudo: () => true } as const;
 const path = {
   type: 'string',
   max: 2048,
-  since: '0.4.0',
   about: 'A mount with its namespace, such as "team/secret" or "auth/approle"',
 } as const;
 

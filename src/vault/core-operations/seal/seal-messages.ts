@@ -68,7 +68,6 @@ const node = message('SealNodeStatus', {
   logins: {
     type: { list: { message: login } },
     about: 'Its last successful login to each HSM',
-    since: '0.4.0',
   },
 });
 

@@ -121,7 +121,6 @@ function history(deps: HistoryDeps): Operation {
         type: 'string',
         max: 128,
         inRules: { scope: 'unlisted' },
-        since: '0.4.0',
         about: 'For a registered plug-in: its version, if it has one',
       },
     },
@@ -156,7 +155,6 @@ function planRollback(deps: HistoryDeps): Operation {
       version: { type: 'uint32', about: 'The version; 0: the previous one' },
       force: {
         type: 'bool',
-        since: '0.4.0',
         about:
           'Also if the write rotates a password, or creates an entity, group, mount or namespace with a new id',
       },
@@ -172,7 +170,7 @@ function planRollback(deps: HistoryDeps): Operation {
         about: "Its message in protobuf's JSON, with `cas`",
       },
       changes,
-      warnings: { ...warnings, since: '0.4.0' },
+      warnings,
     },
     run: {
       kind: 'read',

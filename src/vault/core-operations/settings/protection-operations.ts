@@ -13,7 +13,6 @@ const config = new ClusterSetting(protectionSetting, {
 });
 const enabled = {
   type: 'bool',
-  since: '0.4.0',
   about: 'Whether stored credentials, restrictions and rotated passwords are protected from writes',
 } as const;
 

@@ -9,7 +9,6 @@ const version = {
   type: 'string',
   max: 32,
   choices: [VAULT_CURRENT],
-  since: '0.4.0',
   about: `Always ${VAULT_CURRENT}`,
 } as const;
 

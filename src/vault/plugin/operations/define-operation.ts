@@ -375,9 +375,8 @@ function responseOf(
   isGranting: boolean,
 ): MessageSpec {
   if ('warnings' in response) return response;
-  if (isGranting) return { ...response, warnings };
   const mayWeaken = isBound(setting) || setting.restrictions !== undefined;
-  return mayWeaken ? { ...response, warnings: { ...warnings, since: '0.4.0' } } : response;
+  return isGranting || mayWeaken ? { ...response, warnings } : response;
 }
 
 function otherPathsOf<Request extends MessageSpec, Response extends MessageSpec>(

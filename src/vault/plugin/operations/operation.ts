@@ -95,8 +95,8 @@ export interface FieldSpec {
   readonly httpOff?: number;
   /** How a response over Vault's API shows that the field is not set; by default as an empty value. */
   readonly httpUnset?: 'left-out' | 'null';
-  /** The release that added the field. A setting that is stored also says what a rollback would do to it. */
-  readonly since?: Release | NewerSetting | readonly NewerSetting[];
+  /** Marks a field that the last release lacks, with the coming release. */
+  readonly since?: Release;
   /** For a new field that is unsafe to ignore: a request with it is not forwarded to a leader of another version. */
   readonly isVital?: true;
   readonly about: string;
@@ -108,15 +108,6 @@ export interface FieldSpec {
  * - `anything`: the value restricts nothing.
  */
 export type Widening = 'growth' | 'enabling' | 'anything';
-
-/** A request with this setting gets `warnings` in its response until the upgrade to `release` is finished. */
-export interface NewerSetting {
-  readonly release: Release;
-  /** Completes "After a rollback, the previous release would". */
-  readonly earlierWould: string;
-  /** Selects the values that are new. By default, these are all but false, 0 and empty ones. */
-  readonly when?: (value: unknown) => boolean;
-}
 
 /** How rules about parameters see a field that a hand-written route renames, nests, converts or adds. */
 interface RuleForm {

@@ -11,7 +11,6 @@ export const steeringFields = {
     type: 'uint32',
     optional: true,
     inRules: { scope: 'unlisted' },
-    since: '0.4.0',
     about:
       "Only write or delete if this is the current version; 0: only if the setting doesn't exist. Reads ignore it",
   },
@@ -46,7 +45,6 @@ export const weakeningFields = {
   reuseCredentials: {
     type: 'bool',
     optional: true,
-    since: '0.4.0',
     about:
       'Use the stored credentials with another host, driver or CA, or weaker TLS. It needs `sudo`, and is the default for callers who have that',
   },
@@ -55,7 +53,6 @@ export const weakeningFields = {
     max: 256,
     optional: true,
     inRules: { scope: 'if-named' },
-    since: '0.4.0',
     about:
       'The restrictions that are empty on purpose, by their HTTP names with commas. Over HTTP, an empty value is enough',
   },

@@ -240,7 +240,7 @@ const deletePermissions = defineOperation({
   summary: 'Withdraws all permissions to link to a secret',
   capability: 'delete',
   alsoNeeds: atLinks('delete'),
-  request: { ...pathRequest, path: { ...pathRequest.path, since: '0.4.0' }, ...steeringFields },
+  request: { ...pathRequest, ...steeringFields },
   response: { revision, warnings: warningsField },
   run: { kind: 'write', handle: (c, { path }) => ({ warnings: replacePermissions(c, path, []) }) },
 });

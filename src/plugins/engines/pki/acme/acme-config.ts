@@ -32,10 +32,6 @@ const fields = {
   maxTtlMs: {
     type: 'uint64',
     widenedBy: 'growth',
-    since: {
-      release: '0.2.1',
-      earlierWould: 'ignore max_ttl, and issue certificates that are valid for longer',
-    },
     about: 'The longest lifetime of a certificate; default: 90 days',
   },
   eabPolicy: text(

@@ -9,7 +9,7 @@ import {
   ENGINE,
   keyFields,
   keyVersion,
-  encryptPaddingScheme as paddingScheme,
+  paddingScheme,
   plaintext,
 } from '../messages.ts';
 import { encrypted, encryptWith, newCiphertext } from './encrypt.ts';

@@ -33,7 +33,7 @@ import {
   ENGINE,
   keyFields,
   keyVersion,
-  encryptPaddingScheme as paddingScheme,
+  paddingScheme,
   plaintext,
   usedVersion,
 } from '../messages.ts';

@@ -15,7 +15,6 @@ import {
   ciphertext,
   context,
   ENGINE,
-  encryptPaddingScheme,
   keyFields,
   keyVersion,
   paddingScheme,
@@ -30,7 +29,7 @@ const fields = {
   associatedData,
   keyVersion,
   decryptPaddingScheme: paddingScheme,
-  encryptPaddingScheme,
+  encryptPaddingScheme: paddingScheme,
 } as const;
 const item = message('TransitRewrapItem', { ...fields, ...itemFields });
 /** The audit log also has the new ciphertext, because someone may rewrap a stolen message before they decrypt it. */
