@@ -384,11 +384,11 @@ for (const folder of folders) {
     from: { pathNot: [own(folder), '^(test|chaos|bench|scripts)/'] },
     to: {
       path: own(folder),
-      // The console takes types and three pure helpers past the index, which needs Node, and members without the parsers.
+      // The console takes types and a few pure helpers past the index, which needs Node, and members without the parsers.
       pathNot: [
         `^src/${folder}/index\\.ts$`,
         '^src/lib/wire/(generated|operations\\.ts$)',
-        '^src/lib/(duration|json-fault|named-some)\\.ts$',
+        '^src/lib/(duration|json-fault|json-scanner|named-some)\\.ts$',
         '^src/formats/secret-files/members\\.ts$',
       ],
     },

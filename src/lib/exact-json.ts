@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
+import { JSON_STRING } from './json-scanner.ts';
 import { eachInSteps, type Steps } from './time-slices.ts';
 
 /** Random in each process, so no secret can contain it. */
 const MARK = `\u0000${randomBytes(16).toString('hex')}:`;
-const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const TOKEN = new RegExp(String.raw`${JSON_STRING}|-?\d[\d.eE+-]*`, 'g');
 /** The start of a number that may lose digits. Most texts have none, so they are parsed only once. */
 const MAY_BE_ALTERED = /(?:^|"\s*:|[[,])\s*(?:-0|-?\d+[.eE]|-?\d{16})/;
 const MARKED = new RegExp(`"\\\\u0000${MARK.slice(1)}(-?\\d[\\d.eE+-]*)"`, 'g');

@@ -98,6 +98,7 @@ export { inTurns } from './in-turns.ts';
 export { InvariantError, invariant, unreachable } from './invariant.ts';
 export { isRequestedBackup } from './is-requested-backup.ts';
 export { jsonFault } from './json-fault.ts';
+export { JSON_STRING, scanJson } from './json-scanner.ts';
 export { KeyedMutex } from './keyed-mutex.ts';
 export { lacksMostChanges } from './lacks-most-changes.ts';
 export { Late } from './late.ts';

@@ -1,3 +1,5 @@
+import { JSON_STRING, scanJson } from '../../lib/json-scanner.ts';
+
 /**
  * A field of a secret (a JSON member), with the exact JSON text of its value. Unchanged values keep the same
  * characters: a number of 19 digits, 1.10, the order of nested names.
@@ -16,65 +18,10 @@ export function membersOf(json: string): readonly Member[] {
   if (typeof whole !== 'object' || whole === null || Array.isArray(whole))
     throw new SyntaxError('A secret must be a JSON object, such as {"name": "value"}');
   const members: Member[] = [];
-  const at = new Cursor(json);
-  at.take('{');
-  while (at.peek() === '"') {
-    const name = JSON.parse(at.value()) as string;
-    at.take(':');
-    members.push({ name, raw: at.value() });
-    if (at.peek() === ',') at.take(',');
-  }
+  scanJson(json, {
+    onMember: (name, value) => members.push({ name: JSON.parse(name), raw: value.trim() }),
+  });
   return members;
-}
-
-/** Reads well-formed JSON from left to right. */
-class Cursor {
-  readonly #text: string;
-  #at = 0;
-
-  constructor(text: string) {
-    this.#text = text;
-  }
-
-  peek(): string {
-    while (/\s/.test(this.#text[this.#at] ?? '')) this.#at++;
-    return this.#text[this.#at] ?? '';
-  }
-
-  take(mark: string): void {
-    if (this.peek() !== mark) throw new SyntaxError(`Expected ${mark}`);
-    this.#at++;
-  }
-
-  /** The exact text of the next value. */
-  value(): string {
-    const first = this.peek();
-    const start = this.#at;
-    if (first === '"') this.#skipText();
-    else if (first === '{' || first === '[') this.#skipNested();
-    else while (/[^\s,\]}]/.test(this.#text[this.#at] ?? ' ')) this.#at++;
-    return this.#text.slice(start, this.#at);
-  }
-
-  #skipText(): void {
-    for (this.#at++; this.#text[this.#at] !== '"'; this.#at++)
-      if (this.#text[this.#at] === '\\') this.#at++;
-    this.#at++;
-  }
-
-  #skipNested(): void {
-    let depth = 0;
-    do {
-      const mark = this.#text[this.#at];
-      if (mark === '"') {
-        this.#skipText();
-        continue;
-      }
-      if (mark === '{' || mark === '[') depth++;
-      if (mark === '}' || mark === ']') depth--;
-      this.#at++;
-    } while (depth > 0);
-  }
 }
 
 export function jsonOf(members: readonly Member[]): string {
@@ -98,7 +45,7 @@ export function plainValue(member: Member): string {
 }
 
 /** A string, or a number or word, in valid JSON. */
-const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[^\s"{}[\]:,]+|[:,]|\s+/g;
+const TOKEN = new RegExp(String.raw`${JSON_STRING}|[^\s"{}[\]:,]+|[:,]|\s+`, 'g');
 
 /** Rewrites each string, number, word, ":" and "," of valid JSON, and removes the blanks between them. */
 export function withTokens(raw: string, rewrite: (token: string) => string): string {

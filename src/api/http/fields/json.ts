@@ -1,4 +1,4 @@
-import { jsonFault, type Payload } from '../../../lib/index.ts';
+import { jsonFault, type Payload, scanJson } from '../../../lib/index.ts';
 import { FIELDS_MAX } from '../../../lib/wire/index.ts';
 import { HttpFault } from '../message.ts';
 import { tooManyFields } from './form.ts';
@@ -40,8 +40,6 @@ export class JsonText {
 /** Matches member names that need no escaping in JSON, which nearly all are. */
 const PLAIN = /^\w+$/;
 const DEPTH_MAX = 100;
-const [QUOTE, COMMA, COLON, BACKSLASH] = [0x22, 0x2c, 0x3a, 0x5c];
-const [LIST, LIST_END, OBJECT, OBJECT_END] = [0x5b, 0x5d, 0x7b, 0x7d];
 
 /** `JSON.stringify`, but each `JsonText` stays as it is. */
 export function encodeJson(value: Json): string {
@@ -131,44 +129,17 @@ export function jsonMembers(text: string): ReadonlyMap<string, string> | undefin
  */
 function cut(text: string, itemsMax: number): readonly (readonly [string, string])[] {
   const members: [string, string][] = [];
-  /** The number of commas in the open object or list at each depth. */
-  const commas = [0];
   const allMax = Math.max(itemsMax, FIELDS_MAX);
-  let [depth, items, begin] = [0, 0, -1];
-  let name = '';
-  for (let at = 0; at < text.length; at++) {
-    const mark = text.charCodeAt(at);
-    if (mark === QUOTE) {
-      const end = endOfText(text, at);
-      if (depth === 1 && begin < 0) name = text.slice(at, end + 1);
-      at = end;
-    } else if (mark === OBJECT || mark === LIST) {
-      if (++depth > DEPTH_MAX) throw new HttpFault(400, `the body is deeper than ${DEPTH_MAX}`);
-      commas[depth] = 0;
-      items++;
-    } else if (mark === OBJECT_END || mark === LIST_END) {
-      if (--depth === 0 && begin >= 0) members.push([name, text.slice(begin, at)]);
-    } else if (mark === COMMA) {
-      if (depth === 1) members.push([name, text.slice(begin, at)]);
-      if (depth === 1) begin = -1;
-      items++;
-      const here = (commas[depth] ?? 0) + 1;
-      if (here >= itemsMax) throw tooManyFields(itemsMax);
-      commas[depth] = here;
-    } else if (mark === COLON && depth === 1) begin = at + 1;
-    if (items > allMax) throw tooManyFields(allMax);
-  }
+  let items = 0;
+  scanJson(text, {
+    onMember: (name, value) => members.push([name, value]),
+    onItem: (depth, commas) => {
+      if (depth > DEPTH_MAX) throw new HttpFault(400, `the body is deeper than ${DEPTH_MAX}`);
+      if (commas > 0 && commas >= itemsMax) throw tooManyFields(itemsMax);
+      if (++items > allMax) throw tooManyFields(allMax);
+    },
+  });
   return members;
-}
-
-/** Returns the end of the JSON string that begins at `from`. */
-function endOfText(text: string, from: number): number {
-  for (let at = text.indexOf('"', from + 1); at >= 0; at = text.indexOf('"', at + 1)) {
-    let backslashes = 0;
-    while (text.charCodeAt(at - backslashes - 1) === BACKSLASH) backslashes++;
-    if (backslashes % 2 === 0) return at;
-  }
-  return text.length;
 }
 
 /** @throws HttpFault */

@@ -1,7 +1,4 @@
-import { invariant } from '../../../lib/index.ts';
-
-const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/y;
-const LIST_PART = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]]|[^"[\]]+/y;
+import { scanJson } from '../../../lib/index.ts';
 
 /** A parsed JSON value: the fields of an object, or the text of anything else. */
 type Value = Fields | string;
@@ -15,13 +12,13 @@ type Fields = Map<string, Value>;
  * @param target a JSON object, like `patch`. Both have to be valid, with limited depth.
  */
 export function mergePatch(target: string, patch: string): string {
-  return textOf(merged(new Reader(target).object(), new Reader(patch).object()));
+  return textOf(merged(parsed(target), parsed(patch)));
 }
 
 /** Replaces whole fields, even if they are objects. Null removes a field. */
 export function withFields(target: string, fields: string): string {
-  const found = new Reader(target).object();
-  for (const [name, value] of new Reader(fields).object())
+  const found = parsed(target);
+  for (const [name, value] of parsed(fields))
     if (value === 'null') found.delete(name);
     else found.set(name, value);
   return textOf(found);
@@ -30,12 +27,12 @@ export function withFields(target: string, fields: string): string {
 /** Keeps only the named top-level fields of a JSON object. */
 export function onlyFields(target: string, names: readonly string[]): string {
   const kept = new Set(names);
-  return textOf(new Map([...new Reader(target).object()].filter(([name]) => kept.has(name))));
+  return textOf(new Map([...parsed(target)].filter(([name]) => kept.has(name))));
 }
 
 /** The JSON text of each field of an object. */
 export function fieldsOf(json: string): Map<string, string> {
-  return new Map([...new Reader(json).object()].map(([name, value]) => [name, textOf(value)]));
+  return new Map([...parsed(json)].map(([name, value]) => [name, textOf(value)]));
 }
 
 /** Builds a JSON object from the texts of its fields. */
@@ -61,63 +58,22 @@ function textOf(value: Value): string {
   return `{${fields.join(',')}}`;
 }
 
-/** Parses valid JSON only as far as a merge needs. */
-class Reader {
-  readonly #json: string;
-  #at = 0;
-
-  constructor(json: string) {
-    this.#json = json;
-  }
-
-  object(): Fields {
-    const fields: Fields = new Map();
-    this.#skip(/[\s{]*/y);
-    while (this.#json[this.#at] !== '}') {
-      const name = JSON.parse(this.#take(STRING)) as string;
-      this.#skip(/\s*:\s*/y);
-      fields.set(name, this.#value());
-      this.#skip(/[\s,]*/y);
-    }
-    this.#at++;
+/** Parses a valid JSON object only as far as a merge needs. Lists stay text, because a patch replaces them as a whole. */
+function parsed(json: string): Fields {
+  /** The fields of the open object at each depth. */
+  const open: (Fields | undefined)[] = [];
+  const take = (depth: number): Fields => {
+    const fields = open[depth] ?? new Map();
+    open[depth] = undefined;
     return fields;
-  }
-
-  #value(): Value {
-    switch (this.#json[this.#at]) {
-      case '{':
-        this.#at++;
-        return this.object();
-      case '[':
-        return this.#list();
-      case '"':
-        return this.#take(STRING);
-      default:
-        return this.#take(/[^\s,}\]]+/y);
-    }
-  }
-
-  /** Reads a JSON list as plain text, because a merge patch replaces lists and never merges them. */
-  #list(): string {
-    const begin = this.#at;
-    let depth = 0;
-    do {
-      const part = this.#take(LIST_PART);
-      if (part === '[') depth++;
-      else if (part === ']') depth--;
-    } while (depth > 0);
-    return this.#json.slice(begin, this.#at);
-  }
-
-  #skip(pattern: RegExp): void {
-    this.#take(pattern);
-  }
-
-  #take(pattern: RegExp): string {
-    pattern.lastIndex = this.#at;
-    const found = pattern.exec(this.#json);
-    invariant(found !== null, 'A secret that was checked is not JSON', { at: this.#at });
-    this.#at += found[0].length;
-    return found[0];
-  }
+  };
+  scanJson(json, {
+    levels: Number.POSITIVE_INFINITY,
+    onMember: (name, value, depth) => {
+      const text = value.trim();
+      const field = text.startsWith('{') ? take(depth + 1) : text;
+      open[depth] = take(depth).set(JSON.parse(name), field);
+    },
+  });
+  return take(1);
 }

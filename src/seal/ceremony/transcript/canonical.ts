@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { JSON_STRING } from '../../../lib/index.ts';
 
 export type CanonicalJson =
   | null
@@ -27,12 +28,12 @@ export function sha256Hex(text: string | Uint8Array): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-const JSON_STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
+const STRINGS = new RegExp(JSON_STRING, 'g');
 
 /**
  * Whether an object in a JSON text has a name twice, so that people may read another value than the one that is
  * checked (RFC 7493 2.3). Parsing drops the earlier name, and nothing else reduces the number of strings.
  */
 export function hasDuplicateName(text: string, parsed: unknown): boolean {
-  return text.match(JSON_STRING)?.length !== JSON.stringify(parsed).match(JSON_STRING)?.length;
+  return text.match(STRINGS)?.length !== JSON.stringify(parsed).match(STRINGS)?.length;
 }
