@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   type CodeForm,
   codeOfStep,
+  otpKeyOfText,
   otpKeyText,
   stepOfCode,
 } from '../../src/lib/one-time-password.ts';
@@ -63,4 +64,13 @@ describe('a one-time password', () => {
     );
     expect(texts).toEqual(['MY', 'MZXQ', 'MZXW6', 'MZXW6YQ', 'MZXW6YTB', 'MZXW6YTBOI']);
   });
+});
+
+it.each([
+  ['MZXW6YTB', '666f6f6261'],
+  ['mzxw 6ytb-77==', '666f6f6261ff'],
+  ['MZ', '66'],
+  ['MZXW6YTBO', '666f6f6261'],
+])('the key %s is read without its leftover bits, as authenticator apps do', (text, bytes) => {
+  expect(otpKeyOfText(text)).toEqual(Uint8Array.from(Buffer.from(bytes, 'hex')));
 });
