@@ -1,9 +1,10 @@
 import { newMountId, type Uuid } from '../../barrier/index.ts';
 import { hex, invalidRequest, type Random, StrongroomError } from '../../lib/index.ts';
 import type { MountOption, Plugin } from '../plugin/plugin.ts';
+import { isReserved } from '../policy/is-reserved.ts';
 import { type MountRecord, mountRef } from '../records/mount-record.ts';
 import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
-import { isReserved, pathSegments } from '../storage/paths.ts';
+import { pathSegments } from '../storage/paths.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { describedMount, type Mountable, mountPath } from './mount-path.ts';
 import { catalogueOf, refuseVersion } from './plugin-catalogue.ts';

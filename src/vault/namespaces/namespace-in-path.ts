@@ -1,8 +1,8 @@
 import type { Vault } from '../contract/vault.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
+import { isReserved } from '../policy/is-reserved.ts';
 import type { FindMount } from '../policy/meant-denials.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
-import { isReserved } from '../storage/paths.ts';
 import { unlessUnreadable } from '../storage/unreadable.ts';
 import type { NamespaceRegistry } from './namespace-registry.ts';
 

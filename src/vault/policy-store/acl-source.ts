@@ -11,7 +11,7 @@ import { Acl, type Bound, type Side } from '../policy/acl.ts';
 import { BoundedAcl } from '../policy/bounded-acl.ts';
 import { type CompiledPolicy, compilePolicy } from '../policy/compile-policy.ts';
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
-import { fillTemplatesInSteps } from '../policy/fill-templates.ts';
+import { fillTemplatesInSteps, type RefusedPaths } from '../policy/fill-templates.ts';
 import { type FindMount, withMeantDenials } from '../policy/meant-denials.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
@@ -273,7 +273,7 @@ export class AclSource {
     if (set.templated.length === 0) return { set, acl: set.shared };
     const facts = holder.identity && withLogin(holder.identity, holder.login);
     const own: CompiledPolicy[] = [];
-    let refused: readonly RegExp[] = [];
+    let refused: readonly RefusedPaths[] = [];
     for (const { name, rules } of set.templated) {
       const filled = yield* fillTemplatesInSteps(rules, facts);
       if (filled.rules.length > 0) own.push(yield* compilePolicy(filled.rules, name));

@@ -1,8 +1,8 @@
 import { type Steps } from '../../lib/index.ts';
+import { isReserved } from '../policy/is-reserved.ts';
 import { amongMounts, isGlobDenial } from '../policy/meant-denials.ts';
 import { byPriority, everyCapability, type PolicyRule, pathForm } from '../policy/policy-rule.ts';
 import { asMeant, warningOf } from '../policy/rule-warnings.ts';
-import { isReserved } from '../storage/paths.ts';
 import { type PolicyRoute, RouteTree } from './route-tree.ts';
 
 /** Everything in a namespace that requests can reach. */

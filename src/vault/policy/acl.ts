@@ -1,11 +1,24 @@
 import { atOnce, eachInSteps, type Payload, partitionPoint, type Steps } from '../../lib/index.ts';
-import { type CompiledPolicy, compilePolicy, type GlobDenial } from './compile-policy.ts';
+import {
+  type CompiledPolicy,
+  compilePolicy,
+  type GlobDenial,
+  type OpenMountDenial,
+} from './compile-policy.ts';
 import { appliesTo } from './control-group.ts';
+import type { RefusedPaths } from './fill-templates.ts';
 import type { Grant } from './grant.ts';
+import { isGlobDenial, meantPathAt } from './meant-denials.ts';
 import type { ParameterFields } from './parameter-fields.ts';
 import { mergeLimits, withinLimits } from './parameters.ts';
 import type { Capability, Factor, IsApproved, PartialRights } from './policy-rule.ts';
-import { byPriority, isOfFolder, type PolicyRule, reportedCapabilities } from './policy-rule.ts';
+import {
+  byPriority,
+  isOfFolder,
+  type PolicyRule,
+  pathForm,
+  reportedCapabilities,
+} from './policy-rule.ts';
 import { SegmentTree } from './segment-tree.ts';
 
 /** The result of a check, or the first reason to refuse the request. */
@@ -71,7 +84,7 @@ export interface Bound {
 /** What an ACL has besides its own rules. */
 interface Base {
   readonly shared?: Acl;
-  readonly refused?: readonly RegExp[];
+  readonly refused?: readonly RefusedPaths[];
 }
 
 /**
@@ -128,9 +141,11 @@ export class Acl {
   readonly #tree = new SegmentTree<string>();
   /** The rules that many identities share, so that only the differences are stored for each. */
   readonly #shared: Acl | undefined;
-  readonly #refused: readonly RegExp[];
+  readonly #refused: readonly RefusedPaths[];
   /** They take precedence over all other wildcards. Those of the shared rules are included. */
   #globs: readonly GlobDenial[] = [];
+  /** Those of the shared rules are included. */
+  #openMounts: readonly OpenMountDenial[] = [];
   /** The sorted paths of the grants that allow anything, once `reaches` has needed them. */
   #allowing: readonly string[] | undefined;
 
@@ -160,7 +175,7 @@ export class Acl {
     own: {
       readonly policies: readonly (readonly PolicyRule[])[];
       readonly names: readonly string[];
-      readonly refused: readonly RegExp[];
+      readonly refused: readonly RefusedPaths[];
     },
   ): Acl {
     return atOnce(Acl.build(compileAll(own.policies, own.names), { shared, refused: own.refused }));
@@ -186,6 +201,10 @@ export class Acl {
       );
     }
     acl.#globs = [...(shared ? shared.#globs : []), ...policies.flatMap(({ globs }) => globs)];
+    acl.#openMounts = [
+      ...(shared ? shared.#openMounts : []),
+      ...policies.flatMap(({ openMounts }) => openMounts),
+    ];
     acl.#prefixes = [...byLength.values()].sort((a, b) => b.length - a.length);
     yield* eachInSteps(acl.#segments.keys(), (path) => acl.#tree.add(path, path));
     return acl;
@@ -198,7 +217,7 @@ export class Acl {
 
   /** Whether paths may be denied that no rule names. Then the result for one path can't be used for others. */
   get refusesUnknown(): boolean {
-    return this.#refused.length + this.#globs.length > 0;
+    return this.#refused.length + this.#globs.length + this.#openMounts.length > 0;
   }
 
   allows(question: AclQuestion): boolean {
@@ -319,15 +338,28 @@ export class Acl {
   /** Finds the grant that decides a path. Rules for "a" also apply to a listing of "a/". */
   #find(path: string, isListing: boolean): Grant | undefined {
     const bare = isListing && path.endsWith('/') ? path.slice(0, -1) : undefined;
-    for (const regExp of this.#refused)
-      if (regExp.test(path) || (bare !== undefined && regExp.test(bare))) return REFUSED;
-    return (
+    for (const paths of this.#refused)
+      if (paths.test(path) || (bare !== undefined && paths.test(bare))) return REFUSED;
+    const written =
       this.#findExact(path) ??
       (bare === undefined ? undefined : this.#findExact(bare)) ??
       (this.#globs.length === 0 ? undefined : this.#findGlob(path, bare)) ??
       this.#findBest(path) ??
-      (bare === undefined ? undefined : this.#findBest(bare))
-    );
+      (bare === undefined ? undefined : this.#findBest(bare));
+    if (this.#openMounts.length === 0) return written;
+    const meant = this.#findMeant(path, written);
+    return meant ?? (bare === undefined ? undefined : this.#findMeant(bare, written)) ?? written;
+  }
+
+  /** Finds a denial that would take precedence over `written` if it had the form that the path's mount needs. */
+  #findMeant(path: string, written: Grant | undefined): Grant | undefined {
+    return this.#openMounts.find(({ rule, pattern }) => {
+      const meant = meantPathAt(rule, pattern, path);
+      if (meant === undefined || written === undefined) return meant !== undefined;
+      return isGlobDenial(rule)
+        ? pathForm(written.path) !== 'exact'
+        : byPriority(meant, written.path) <= 0;
+    })?.grant;
   }
 
   #findGlob(path: string, bare = path): Grant | undefined {

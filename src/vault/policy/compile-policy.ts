@@ -15,6 +15,8 @@ export interface CompiledPolicy {
   readonly segments: readonly Grant[];
   /** The denials with a "*" before their end. They are also in one of the lists above, for their literal path. */
   readonly globs: readonly GlobDenial[];
+  /** The denials with a wildcard or template before their mount. They are also in one of the lists above. */
+  readonly openMounts: readonly OpenMountDenial[];
   /** Rules whose paths depend on the caller. They are in none of the other lists. */
   readonly templated: readonly PolicyRule[];
 }
@@ -22,6 +24,10 @@ export interface CompiledPolicy {
 export interface GlobDenial {
   readonly pattern: RegExp;
   readonly grant: Grant;
+}
+
+export interface OpenMountDenial extends GlobDenial {
+  readonly rule: PolicyRule;
 }
 
 /** Prepares the rules of one policy for lookup. `uses` has a recorder for each rule, in their order. */
@@ -35,6 +41,7 @@ export function* compilePolicy(
   const prefixes: { readonly prefix: string; readonly grant: Grant }[] = [];
   const segments: Grant[] = [];
   const globs: GlobDenial[] = [];
+  const openMounts: OpenMountDenial[] = [];
   const templated: PolicyRule[] = [];
   yield* eachInSteps(rules, (rule, at) => {
     const use = uses[at] ?? rule.use;
@@ -45,12 +52,13 @@ export function* compilePolicy(
     const grant = grantOf(rule, names, use);
     const { path } = rule;
     if (isGlobDenial(rule)) globs.push({ pattern: globPattern(path), grant });
+    if (rule.findMount !== undefined) openMounts.push({ pattern: globPattern(path), grant, rule });
     const form = pathForm(path);
     if (form === 'exact') exact.push(grant);
     else if (form === 'prefix') prefixes.push({ prefix: path.slice(0, -1), grant });
     else segments.push(grant);
   });
-  return { exact, prefixes, segments, globs, templated };
+  return { exact, prefixes, segments, globs, openMounts, templated };
 }
 
 function grantOf(rule: PolicyRule, policies: readonly string[], use: UseNote | undefined): Grant {

@@ -1,5 +1,5 @@
 import { atOnce, eachInSteps, type Steps } from '../../lib/index.ts';
-import { globPattern, isGlobDenial } from './meant-denials.ts';
+import { globPattern, isGlobDenial, meantPathAt } from './meant-denials.ts';
 import { everyCapability, type PolicyRule } from './policy-rule.ts';
 
 /** The facts about an identity that templates can use. */
@@ -24,8 +24,10 @@ type Texts = Readonly<Record<string, string>>;
 export interface FilledRules {
   readonly rules: readonly PolicyRule[];
   /** Paths that a rule may have been meant to deny or restrict. They are denied to be safe. */
-  readonly refused: readonly RegExp[];
+  readonly refused: readonly RefusedPaths[];
 }
+
+export type RefusedPaths = Pick<RegExp, 'test'>;
 
 const TEMPLATE = /\{\{\s*([^{}]*?)\s*\}\}/g;
 const IDENTITY_NAME = /^identity\.(?:entity|groups\.(?:ids|names)\.(?!.+\.metadata\.).+)\.name$/;
@@ -52,20 +54,24 @@ export function* fillTemplatesInSteps(
   facts: TemplateFacts | undefined,
 ): Steps<FilledRules> {
   const rules: PolicyRule[] = [];
-  const refused: RegExp[] = [];
+  const refused: RefusedPaths[] = [];
   yield* eachInSteps(templated, (written) => {
     const { templated: _, ...rule } = written;
     const path = filledTemplate(rule.path, facts);
+    const refuse = (pattern: RegExp) =>
+      refused.push({
+        test: (one) => pattern.test(one) || meantPathAt(rule, pattern, one) !== undefined,
+      });
     if (path !== undefined) rules.push({ ...rule, path });
     else if (isGlobDenial(rule))
-      refused.push(
+      refuse(
         globPattern(
           rule.path.replace(TEMPLATE, (_, words: string) => valueOf(words, facts) ?? '*'),
         ),
       );
-    else if (rule.capabilities.includes('deny')) refused.push(anyOf(rule.path, facts));
+    else if (rule.capabilities.includes('deny')) refuse(anyOf(rule.path, facts));
     if (path === undefined && restricts(rule) && hasNameWithSlash(rule.path, facts))
-      refused.push(anyOf(rule.path, facts, (value) => value.includes('/') || isLiteral(value)));
+      refuse(anyOf(rule.path, facts, (value) => value.includes('/') || isLiteral(value)));
   });
   return { rules, refused };
 }

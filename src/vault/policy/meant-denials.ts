@@ -3,12 +3,10 @@
  * plainly means. Other rules are taken literally, because a refused request reveals their mistake.
  */
 import { eachInSteps, type Steps } from '../../lib/index.ts';
-import type { PolicyRule } from './policy-rule.ts';
+import { isReserved } from './is-reserved.ts';
+import type { FindMount, PolicyRule } from './policy-rule.ts';
 
-/** Finds the mount that contains a path. For a path in a namespace below without one, it is that namespace. */
-export type FindMount = (
-  path: string,
-) => { readonly mount: string; readonly type?: string | undefined } | undefined;
+export type { FindMount };
 
 /** The segments between a mount of KV 2 and the path of a secret. */
 export const KV_STEPS: readonly string[] = [
@@ -54,10 +52,33 @@ export function* withMeantDenials(
   find: FindMount,
 ): Steps<readonly PolicyRule[]> {
   const all = [...rules];
-  yield* eachInSteps(rules, (rule) => {
-    for (const path of meantPaths(rule, find)) all.push({ ...rule, path });
+  const marked = (rule: PolicyRule) =>
+    hasOpenMount(rule, find) ? { ...rule, findMount: find } : rule;
+  yield* eachInSteps(rules, (rule, at) => {
+    all[at] = marked(rule);
+    for (const path of meantPaths(rule, find)) all.push(marked({ ...rule, path }));
   });
   return all;
+}
+
+/**
+ * For a denial such as "+/secret/prod/*": the path that it means in the mount of a request, if that matches the request.
+ * @param pattern matches the paths of the denial as it is written.
+ */
+export function meantPathAt(
+  rule: PolicyRule,
+  pattern: RegExp,
+  requested: string,
+): string | undefined {
+  const found = rule.findMount?.(requested);
+  if (found?.type !== 'kv') return undefined;
+  const [step = '', ...secret] = requested.slice(found.mount.length + 1).split('/');
+  if (!KV_STEPS.includes(step) || !pattern.test([found.mount, ...secret].join('/')))
+    return undefined;
+  const parts = rule.path.split('/');
+  const depth = found.mount.split('/').length;
+  const namesSecrets = isGlobDenial(rule) || inKv(parts.slice(depth).join('/')).length > 0;
+  return namesSecrets ? parts.toSpliced(depth, 0, step).join('/') : undefined;
 }
 
 /** The paths that a denial would have if it were written correctly. It has none if it is. */
@@ -75,7 +96,7 @@ export function meantPaths({ path, capabilities }: PolicyRule, find: FindMount):
 /** Whether a denial of this path means more here than in Vault. */
 export function deniesMoreThanInVault(path: string, find: FindMount): boolean {
   const rule: PolicyRule = { path: path.replace(/^\//, ''), capabilities: ['deny'] };
-  return isGlobDenial(rule) || meantPaths(rule, find).length > 0;
+  return isGlobDenial(rule) || meantPaths(rule, find).length > 0 || hasOpenMount(rule, find);
 }
 
 /** Whether a denial has a "*" before its end. */
@@ -93,6 +114,18 @@ export function globPattern(path: string): RegExp {
   // The earliest match of each piece is enough. A lookahead never gives it up, so no pattern takes exponential time.
   const pieces = between.map((piece, at) => `(?=(.*?${piece}))(?:\\${at + 1})`);
   return new RegExp(`^${first}${pieces.join('')}${last === undefined ? '' : `.*${last}`}$`, 's');
+}
+
+/** Whether a denial may name secrets directly in mounts that a wildcard or template selects. */
+function hasOpenMount({ path, capabilities }: PolicyRule, find: FindMount): boolean {
+  if (!capabilities.includes('deny')) return false;
+  const parts = path.split('/');
+  const at = parts.findIndex((part) => /^\+$|\*|\{\{/.test(part));
+  if (at < 0 || isReserved(parts[0] ?? '') || find(path)?.type !== undefined) return false;
+  if (parts[at]?.includes('{{')) return true;
+  // "+/data/prod/*" and "+/sys/*" match as they are written.
+  const next = parts.slice(at + 1).find((part) => part !== '+' && part !== '*');
+  return next !== undefined && !KV_STEPS.includes(next) && !isReserved(next);
 }
 
 /** Removes what no path of a request has: spaces around it, empty and "." segments, and the encoding of a URL. */

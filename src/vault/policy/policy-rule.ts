@@ -38,7 +38,14 @@ export interface PolicyRule {
   readonly templated?: true;
   /** Records that the rule was used. Never stored. */
   readonly use?: UseNote;
+  /** For a denial with a wildcard or template before its mount: finds the mount of each request. Never stored. */
+  readonly findMount?: FindMount;
 }
+
+/** Finds the mount that contains a path. For a path in a namespace below without one, it is that namespace. */
+export type FindMount = (
+  path: string,
+) => { readonly mount: string; readonly type?: string | undefined } | undefined;
 
 /**
  * Capabilities that need approval for each request. They aren't in the rule's `capabilities`, so code that doesn't know

@@ -1,9 +1,10 @@
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
+import { isReserved } from '../policy/is-reserved.ts';
 import { type MountRecord, storedMounts } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import type { LeaseQuota } from '../records/quota-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
-import { isReserved, NAMESPACE_DEPTH_MAX } from '../storage/paths.ts';
+import { NAMESPACE_DEPTH_MAX } from '../storage/paths.ts';
 import type { StorageView } from '../storage/storage.ts';
 
 /**

@@ -50,21 +50,6 @@ export function namespaceSegments(path: string): readonly string[] {
   return segments;
 }
 
-/** The first segments of Vault's own paths. Policies couldn't distinguish mounts and namespaces with these names. */
-const RESERVED: ReadonlySet<string> = new Set([
-  'sys',
-  'auth',
-  'identity',
-  'cubbyhole',
-  'audit',
-  'agent-registry',
-]);
-
-/** Whether no mount and no namespace may have this name, or a path that begins with it. */
-export function isReserved(name: string): boolean {
-  return RESERVED.has(name);
-}
-
 /** Token lookups call the root namespace "root". Letter case doesn't matter. */
 export function isNameOfRoot(name: string): boolean {
   return name.toLowerCase() === 'root';

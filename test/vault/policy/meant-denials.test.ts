@@ -1,6 +1,15 @@
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { atOnce } from '../../../src/lib/index.ts';
 import { kv1Engine } from '../../../src/plugins/engines/index.ts';
-import { globPattern, KV_STEPS } from '../../../src/vault/policy/meant-denials.ts';
+import { Acl } from '../../../src/vault/policy/acl.ts';
+import { fillTemplates } from '../../../src/vault/policy/fill-templates.ts';
+import {
+  amongMounts,
+  globPattern,
+  KV_STEPS,
+  withMeantDenials,
+} from '../../../src/vault/policy/meant-denials.ts';
+import { parsePolicy } from '../../../src/vault/policy/parse-policy.ts';
 import { testPolicy } from '../../../src/vault/policy/test-policy.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
@@ -58,6 +67,59 @@ it('a stored denial follows the engine that is mounted later, also in a namespac
   await v.call('namespace.mount', { path: 'one', type: 'kv1' });
   const inFolder = await v.codeOf('kv1.get', { mount: 'one', path: 'data/prod/db' }, { token });
   expect(inFolder).not.toBe(DENIED);
+});
+
+describe('a denial with a wildcard or template before its mount', () => {
+  beforeAll(async () => {
+    await v.call('namespace.create', { path: 'shop' });
+    for (const [path, type] of Object.entries({ secret: 'kv', 'a/kv': 'kv', one: 'kv1' }))
+      await v.call('namespace.mount', { path, type }, { namespace: 'shop' });
+  });
+
+  it.each([
+    ['+/secret/prod/*', 'secret'],
+    ['+/secret/prod/db', 'secret'],
+    ['/v1/+/secret/prod/*', 'secret'],
+    ['shop/+/prod/*', 'secret'],
+    ['+/+/prod/*', 'secret'],
+    ['+/a/+/prod/*', 'a/kv'],
+    ['*/secret/prod/*', 'secret'],
+    ['sh*/kv/prod/*', 'a/kv'],
+    ['{{identity.entity.metadata.unset}}/secret/prod/*', 'secret'],
+    ['shop/{{identity.entity.metadata.unset}}/prod/*', 'secret'],
+  ])('"%s" refuses prod/db in %s, and no other secret', async (path, mount) => {
+    const token = await v.tokenWith(ALL + rule(path, 'deny'));
+    expect(await read(token, 'prod/db', mount, 'shop')).toBe(DENIED);
+    expect(await read(token, 'dev/db', mount, 'shop')).toBe('kv.not-found');
+  });
+
+  it('follows the value of its template', () => {
+    const policy = parsePolicy(ALL + rule('{{identity.entity.name}}/prod/*', 'deny'));
+    const mounts = amongMounts(['ana', 'bob'].map((path) => ({ path, type: 'kv' })));
+    const facts = { id: '1', name: 'ana', metadata: {}, aliases: [], groups: [] };
+    const acl = Acl.of([fillTemplates(atOnce(withMeantDenials(policy, mounts)), facts).rules]);
+    expect(acl.capabilities('ana/metadata/prod/')).toEqual(['deny']);
+    expect(acl.capabilities('bob/metadata/prod/')).toEqual(['read']);
+  });
+
+  it('has the priority of the correct rule', async () => {
+    const token = await v.tokenWith(
+      rule('+/secret/data/*', 'read') +
+        rule('+/secret/prod/*', 'deny') +
+        rule('+/secret/data/prod/public/*', 'read'),
+    );
+    expect(await read(token, 'prod/db', 'secret', 'shop')).toBe(DENIED);
+    expect(await read(token, 'prod/public/db', 'secret', 'shop')).toBe('kv.not-found');
+  });
+
+  it('adds nothing to a correct rule, or in another engine', async () => {
+    const denials = ['+/secret/metadata/*', '+/auth/*', '+/one/prod/*'];
+    const token = await v.tokenWith(ALL + denials.map((path) => rule(path, 'deny')).join(''));
+    expect(await read(token, 'metadata/db', 'secret', 'shop')).toBe('kv.not-found');
+    expect(await read(token, 'auth/db')).toBe('kv.not-found');
+    const inFolder = { mount: 'one', path: 'data/prod/db' };
+    expect(await v.codeOf('kv1.get', inFolder, { token, namespace: 'shop' })).not.toBe(DENIED);
+  });
 });
 
 it('tests and previews of a policy agree with requests', async () => {
