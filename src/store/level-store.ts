@@ -179,14 +179,15 @@ export class LevelStore implements Store {
     await this.#state.tables.flush(index);
   }
 
-  view(options?: { readonly isWatched: boolean }): View {
+  view(options?: Parameters<Store['view']>[0]): View {
+    const onRead = options?.isWatched === false ? undefined : this.onRead;
     const { tables, rangeDeletes, progress, knownKeys } = this.#state;
     return new StoreView(
       tables.view(progress.index),
       rangeDeletes.tombstones,
       this.#fail,
       (range, revision) => knownKeys.isEmptyAt(range, revision),
-      options?.isWatched === false ? undefined : this.onRead,
+      onRead && ((key) => onRead(key, options?.authorises === true)),
     );
   }
 

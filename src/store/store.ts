@@ -24,10 +24,10 @@ export interface Store extends StateMachine, AsyncDisposable {
   readonly revision: Revision;
   /** Sets the pauses of scans of the whole state. It counts log entries itself, and the vault counts requests. */
   readonly scans: ScanPace;
-  /** @param options `isWatched: false` hides the view's reads from `onRead`. */
-  view(options?: { readonly isWatched: boolean }): View;
+  /** @param options `isWatched: false` hides the view's reads from `onRead`, and `authorises` is passed on to it. */
+  view(options?: { readonly isWatched?: boolean; readonly authorises?: boolean }): View;
   /** Gets each key that is looked up in a view which is opened while this is set. */
-  onRead: ((key: Uint8Array) => void) | undefined;
+  onRead: ((key: Uint8Array, authorises: boolean) => void) | undefined;
   /** Applies an entry whose index skips revisions, and makes it durable. Only a snapshot brings others past the gap. */
   jumpTo(entry: Entry, membershipAfter: Membership): Promise<void>;
   /** Returns a promise to await before the next `apply` if too much data waits for the disk; otherwise undefined. */

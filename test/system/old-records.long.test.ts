@@ -216,6 +216,39 @@ test.each(['write or log in', 'change the leader'])(
   },
 );
 
+test('a user who is back on one disk cannot write with a batch token', async () => {
+  await using cluster = await largeCluster();
+  const wrong = cluster.node(3);
+  const atHealthy = (line: string, body?: object) => sendOnce(cluster, cluster.node(1), line, body);
+  const policy = 'path "secret/*" { capabilities = ["create", "update"] }';
+  const password = 'a long enough password';
+  await atHealthy('PUT sys/policies/acl/writer', { policy });
+  await atHealthy('POST sys/auth/userpass', { type: 'userpass' });
+  const user = { password, token_type: 'batch', token_policies: 'writer' };
+  await atHealthy('POST auth/userpass/users/ana', user);
+  const { auth } = (await atHealthy('POST auth/userpass/login/ana', { password })).json;
+  const before = await stoppedState(cluster, wrong);
+  await wrong.start();
+  await cluster.untilSettled();
+  await atHealthy('DELETE auth/userpass/users/ana');
+  const changed = changedKeys(before, await stoppedState(cluster, wrong));
+  const lost = changed.filter((key) => key.startsWith(ENCRYPTED) && before.has(key));
+  await putBack(join(wrong.dataDir, 'state'), before, lost);
+  await wrong.start();
+  await cluster.untilSettled();
+  await lead(cluster, 3);
+  const body = { data: { password: 'x' } };
+  const isAccepted = await sendOnce(cluster, wrong, 'PUT secret/data/db', body, {
+    'x-vault-token': auth.client_token,
+  }).then(
+    ({ status }) => status < 300,
+    () => false,
+  );
+  expect(isAccepted).toBe(false);
+  await strongroom(cluster, ['operator', 'verify']);
+  await expectRepaired(cluster, wrong, 'old');
+});
+
 test('a node that finds damage while it starts rebuilds its state, and serves', async () => {
   await using cluster = await largeCluster(1);
   const node = cluster.node(1);

@@ -126,7 +126,7 @@ export class RecordCache implements BudgetedCache, Disposable {
     if (location.mount !== SYSTEM_MOUNT) this.#isOfMounts[location.kind] = 1;
     // The barrier need not cache the name, because the record is cached here.
     const key = barrier.sealLocationOnce(location);
-    using view = this.#store.view();
+    using view = this.#store.view({ authorises: true });
     const stored = view.get(key);
     if (stored === undefined && kind.rememberAbsent !== true) return undefined;
     const open = () => stored && kind.decode(barrier.openValue(location, stored.value), id);

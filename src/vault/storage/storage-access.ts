@@ -17,14 +17,24 @@ export interface StorageAccess {
   countedFolders: Store['countedFolders'];
   /** Storage for scans that read each record only once, which doesn't displace cached names (see `Barrier.aside`). */
   aside(): StorageAccess;
+  /**
+   * Storage for reads that authorise a request, and that its transaction doesn't list. An unchecked leader needs a
+   * witness for them (`docs/design/state-checks.md`).
+   */
+  authorising(): StorageAccess;
 }
 
 export function storageAccess(
-  store: Store,
+  store: Pick<Store, 'view' | 'countedFolders'>,
   records: Pick<RecordCache, 'barrier'>,
   onDamagedName: OnDamagedName = () => {},
   check?: CommitCheck,
 ): StorageAccess {
+  const watched = {
+    view: () => store.view({ authorises: true }),
+    countedFolders: () => store.countedFolders(),
+  };
+  let authorising: StorageAccess | undefined;
   // The barrier comes first, because it may throw, and an open view would then never be closed.
   return {
     view(requester) {
@@ -41,6 +51,7 @@ export function storageAccess(
     locationOf: (key) => records.barrier().openLocation(key),
     countedFolders: () => store.countedFolders(),
     aside: () => storageAccess(store, { barrier: barrierAside(records) }, onDamagedName, check),
+    authorising: () => (authorising ??= storageAccess(watched, records, onDamagedName, check)),
   };
 }
 

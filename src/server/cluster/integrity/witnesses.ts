@@ -3,8 +3,8 @@
  * reject. So it proposes a write only after another voter has the same records that the write has read.
  *
  * A transaction doesn't list what allowed it, because tokens, identities, policies and mounts come from caches. So an
- * unchecked voter notes each record that it reads outside the engines' mounts, and its next write needs a witness for
- * those, too. Once is enough for each, because from then on only the log changes it.
+ * unchecked voter notes each record that it reads outside the mounts, or to authorise a request, and its next write
+ * needs a witness for those, too. Once is enough for each, because from then on only the log changes it.
  *
  * `docs/design/state-checks.md` says why this is safe.
  */
@@ -73,7 +73,7 @@ export class Witnesses implements Disposable {
   constructor(commit: SystemCommit, options: WitnessesOptions) {
     this.#commit = commit;
     this.#options = options;
-    options.store.onRead = (key) => this.#note(key);
+    options.store.onRead = (key, authorises) => this.#note(key, authorises);
   }
 
   readonly commit: SystemCommit = (transaction, signal) =>
@@ -103,13 +103,13 @@ export class Witnesses implements Disposable {
     return (store.checkedAtMs !== undefined && !store.adoptsSums) || this.#isStopped;
   }
 
-  #note(key: Uint8Array): void {
+  #note(key: Uint8Array, authorises: boolean): void {
     const { store, checkNow } = this.#options;
-    const isOfEngine = namespaceOfKey(key) !== undefined && !isInMount(key, SYSTEM_MOUNT);
+    const matters = authorises || namespaceOfKey(key) === undefined || isInMount(key, SYSTEM_MOUNT);
     if (this.#needsNone || this.#hasOverflowed) {
       store.onRead = undefined;
       this.#noted.clear();
-    } else if (!isOfEngine && this.#noted.add(textOf(key)).size > NOTED_MAX) {
+    } else if (matters && this.#noted.add(textOf(key)).size > NOTED_MAX) {
       this.#hasOverflowed = true;
       checkNow();
     }

@@ -61,7 +61,7 @@ function authoriseAs(
     policyPath,
     askedPath: request.askedPath,
     otherPaths: storedPaths({ operation, payload, namespace, mount }, (find) => {
-      using storage = deps.storage.view();
+      using storage = deps.storage.authorising().view();
       return find(storage);
     }),
     request: payload,
@@ -69,7 +69,7 @@ function authoriseAs(
     approved: request.approved,
     exists: () => {
       if (operation.engine !== undefined && mount === undefined) return false;
-      using storage = deps.storage.view();
+      using storage = deps.storage.authorising().view();
       return operation.exists(storage, mount, payload, namespace);
     },
     wasMade: () => writes.wasMade({ ...resolved, caller }),
@@ -82,7 +82,7 @@ function authoriseAs(
     );
   }
   if (operation.alsoNeeds !== undefined) {
-    using storage = deps.storage.view();
+    using storage = deps.storage.authorising().view();
     const needed = operation.alsoNeeds(payload, { storage, namespace, mount });
     requireAlsoNeeded(resolved, caller, needed);
   }

@@ -32,7 +32,7 @@ export function portCaller(
     throw denied("only clients of the engine's own port can use this operation");
   if (namespace.isAbsent === true) throw denied('the namespace does not exist');
   const mount = deps.mounts.find(namespace, operation.mountPath(payload), operation.engine ?? '');
-  using storage = deps.storage.view();
+  using storage = deps.storage.authorising().view();
   const client = operation.portClient?.({ storage, mount, nowMs, certificate }, payload);
   if (client === undefined)
     throw denied('no trusted CA has issued the certificate directly, or it names no role');

@@ -126,7 +126,7 @@ export class Proofs {
     certificates: readonly Uint8Array[],
     signal: AbortSignal,
   ): Promise<boolean> {
-    using storage = this.#storage.view({ tenant: tenantOf(namespace), signal });
+    using storage = this.#storage.authorising().view({ tenant: tenantOf(namespace), signal });
     for (const uuid of [namespace.uuid, ...namespacesAbove(storage, namespace)])
       for (const engine of this.#engines.filter((one) => one.hasRevoked !== undefined))
         for await (const mount of mountsWithDeleted(storage, uuid, engine.type))

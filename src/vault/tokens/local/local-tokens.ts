@@ -77,7 +77,7 @@ export class LocalTokens {
     if (mount === undefined) return 'login-withdrawn';
     const scope = { namespace: namespace.uuid, mount: aliasMountOf(mount), random, nowMs };
     // Never committed. It shows the identity as it would be if the leader had handled the login.
-    using scratch = storage.transaction();
+    using scratch = storage.authorising().transaction();
     if (entityId !== undefined && carried !== undefined) {
       storeCarried(scratch, scope, entityId, carried);
       if (outage?.isListed === true)
