@@ -70,6 +70,8 @@ it('a stored denial follows the engine that is mounted later, also in a namespac
 });
 
 describe('a denial with a wildcard or template before its mount', () => {
+  // A rule with fewer "+" would have priority over the denials, also over correct ones.
+  const WIDE = rule('+/+/+/*', 'read');
   beforeAll(async () => {
     await v.call('namespace.create', { path: 'shop' });
     for (const [path, type] of Object.entries({ secret: 'kv', 'a/kv': 'kv', one: 'kv1' }))
@@ -88,7 +90,7 @@ describe('a denial with a wildcard or template before its mount', () => {
     ['{{identity.entity.metadata.unset}}/secret/prod/*', 'secret'],
     ['shop/{{identity.entity.metadata.unset}}/prod/*', 'secret'],
   ])('"%s" refuses prod/db in %s, and no other secret', async (path, mount) => {
-    const token = await v.tokenWith(ALL + rule(path, 'deny'));
+    const token = await v.tokenWith(WIDE + rule(path, 'deny'));
     expect(await read(token, 'prod/db', mount, 'shop')).toBe(DENIED);
     expect(await read(token, 'dev/db', mount, 'shop')).toBe('kv.not-found');
   });
@@ -114,7 +116,7 @@ describe('a denial with a wildcard or template before its mount', () => {
 
   it('adds nothing to a correct rule, or in another engine', async () => {
     const denials = ['+/secret/metadata/*', '+/auth/*', '+/one/prod/*'];
-    const token = await v.tokenWith(ALL + denials.map((path) => rule(path, 'deny')).join(''));
+    const token = await v.tokenWith(WIDE + denials.map((path) => rule(path, 'deny')).join(''));
     expect(await read(token, 'metadata/db', 'secret', 'shop')).toBe('kv.not-found');
     expect(await read(token, 'auth/db')).toBe('kv.not-found');
     const inFolder = { mount: 'one', path: 'data/prod/db' };
