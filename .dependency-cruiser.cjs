@@ -418,13 +418,13 @@ forbidden.push({
 // `strongroom run` takes single files of delivery/, because the index would load the agent.
 forbidden.find(({ name }) => name === 'door-of-delivery').from.pathNot.push(inside('delivery/run'));
 
-// Features need more of the core than other plug-ins do, so they also enter its folders, each through its index.ts.
+// Features and the migration need more of the core than others do, so they also enter its folders, each through its index.ts.
 const doorOfVault = forbidden.find(({ name }) => name === 'door-of-vault');
-doorOfVault.from.pathNot.push(inside('plugins/(features|external)'));
+doorOfVault.from.pathNot.push(inside('(plugins/(features|external)|server/migration)'));
 forbidden.push({
   name: 'door-of-vault-for-features',
   severity: 'error',
-  from: { path: inside('plugins/(features|external)') },
+  from: { path: inside('(plugins/(features|external)|server/migration)') },
   to: {
     path: inside('vault'),
     pathNot: ['^src/vault/index\\.ts$', '^src/vault/[a-z-]+/index\\.ts$'],

@@ -9,7 +9,7 @@ import { DAY_MS } from './stored-uses.ts';
 import { failedTests } from './test-operation.ts';
 
 /** Limit on a policy's record and its history together, because they share a log entry of 1.5 MiB. */
-const STORED_BYTES_MAX = 1532 * 1024;
+export const STORED_BYTES_MAX = 1532 * 1024;
 
 interface PolicyChange {
   readonly name: string;

@@ -7,7 +7,7 @@ export { withoutApprovals } from './extended-acl.ts';
 export { emptyTemplates } from './fill-templates.ts';
 export { formatPolicy } from './format-policy.ts';
 export type { Grant } from './grant.ts';
-export { parsePolicy } from './parse-policy.ts';
+export { parsePolicy, parsePolicyInSteps } from './parse-policy.ts';
 export {
   allowable,
   everyCapability,
@@ -18,7 +18,7 @@ export {
 export { Reach } from './reach.ts';
 export type { RefusedQuestion } from './refused-question.ts';
 export { readableFields } from './response-part.ts';
-export { declaredRelease } from './rule-limits.ts';
+export { declaredRelease, hasLimits } from './rule-limits.ts';
 export { smallestChange } from './smallest-change.ts';
 export type { PolicyVerdict } from './test-policy.ts';
 export { testsInPolicy } from './tests-in-policy.ts';
