@@ -7,10 +7,7 @@ export {
 export { asFailure } from './calls/as-failure.ts';
 export { type ApiBounds, defaultApiBounds } from './calls/bounds.ts';
 export type { ForwardTo } from './calls/call-runner.ts';
-export {
-  consistencyMessage,
-  consistencyOf,
-} from './calls/consistency.ts';
+export {} from './calls/consistency.ts';
 export { takeNotes } from './calls/response-notes.ts';
 export type { RestoreOptions, SnapshotControls } from './calls/snapshot-controls.ts';
 export { type RestoreResult, restoreResult } from './calls/snapshot-controls.ts';
@@ -19,7 +16,6 @@ export { UnfinishedMessages } from './calls/unfinished-messages.ts';
 export { type ConnectionBounds, ConnectionGate } from './connection-gate.ts';
 export {
   CHALLENGE_HEADER,
-  handleNode,
   openNodePipeline,
   type RequestingNode,
 } from './grpc/node-pipeline.ts';

@@ -358,18 +358,26 @@ export class Calls {
   ): Promise<Uint8Array> {
     const { call, options } = attempts;
     const cli = await node.cli(leftMs, options.signal);
+    const isRead = attempts.repeat === 'always' && PLAIN_READS.test(call.operation);
+    if (!cli.isChecked && !isRead) await node.requireRecent(cli, leftMs, options.signal);
     const timeoutMs = attemptTimeoutMs(
       attempts,
       attempts.deadlineMs - this.settings.clock.monotonicMs(),
     );
     const deadlineMs = Math.max(1, Math.ceil(timeoutMs));
     const age = requestAgeMs === 0 ? {} : { requestAgeMs };
-    return cli.call(
+    const response = cli.call(
       { ...call, deadlineMs, ...age },
       timeoutMs,
       options.signal,
       this.settings.onAnswer,
     );
+    if (cli.isChecked) return response;
+    try {
+      return await response;
+    } finally {
+      if (cli.isTaken) await node.requireRecent(cli, leftMs, options.signal);
+    }
   }
 
   /** Whether every node that can be called fails for a reason that waiting does not cure, such as another CA. */
@@ -421,6 +429,11 @@ const ABOUT_NODES = /^(?:audit|cluster|damage|hsm|recovery|seal)\./;
 /** Operations on the node that receives them. They go only to addresses that the program has named. */
 const NODE_LOCAL =
   /^(?:recovery\.\w+|seal\.(?:init|seal|status|unseal)|cluster\.(?:configuration|host|inFlight|join|loggers|metrics|readLog|resetLogger|setLogger))$/;
+/**
+ * Reads that are sent before the node's version is known, which saves a new connection one round trip. The version
+ * arrives before their response. Other repeatable operations wait, because some change something, as `import.store` does.
+ */
+const PLAIN_READS = /^kv1?\.|\.(?:find|get|list|lookup|read)/;
 const WAITING_FOR_NODES = new Set([
   'cluster.promote',
   'recovery.declareGone',

@@ -105,8 +105,6 @@ export async function connect(settings: ConnectOptions = {}): Promise<Strongroom
 const WRAP_TTL_MS_MAX = 32 * 86_400_000;
 /** Timeout for finding the leader before a restore. Any node can answer this, so a longer wait would not help. */
 const STATUS_MS = 5_000;
-const UNFENCED =
-  'The leader runs 0.2.0 or older, whose restore can damage records that are being written or encrypted again. Upgrade it, and check them with "strongroom doctor" (docs/guides/problems/damaged-records.md)';
 
 class Cli implements StrongroomClient {
   readonly kv: KvFacade = kvFacade(this);
@@ -209,23 +207,8 @@ class Cli implements StrongroomClient {
       if (hasCode(error, ...unknown)) return undefined;
       throw error;
     });
-    const leader = status?.members.find(({ role }) => role === 'leader');
-    if (leader && options.onWarning && (await this.#isUnfenced(leader.apiAddress, options)))
-      options.onWarning(UNFENCED);
     const address = status ? undefined : await findRestorer(this.#caller, options);
     return restoreSnapshot(this.#caller, bytes, { address, ...options });
-  }
-
-  /** Whether a node is known to restore without a fence, which came with the first release that reports its data format. */
-  #isUnfenced(address: string, options: CallOptions): Promise<boolean> {
-    return this.call(
-      'seal.status',
-      {},
-      { ...options, address, timeoutMs: STATUS_MS, attemptsMax: 1 },
-    ).then(
-      ({ initialized, dataFormat }) => initialized && dataFormat === 0,
-      () => false,
-    );
   }
 
   close(): Promise<void> {

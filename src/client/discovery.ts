@@ -90,8 +90,7 @@ export class Discovery {
     const isFirst = this.#refreshes++ === 0;
     this.#discover(node, credentials)
       .then((members) => this.#nodes.addSpares(members))
-      .catch((error: unknown) => {
-        if (hasCode(error, 'request.unknown-operation')) return;
+      .catch(() => {
         // A new token may reach the node only during the client's first call.
         this.#refreshAtMs = isFirst ? 0 : nowMs + RETRY_MS;
       });
@@ -138,7 +137,7 @@ export class Discovery {
     this.#firstResponse = firstResponse;
     for (const node of this.#nodes.inOrder(true)) {
       try {
-        const members = await this.#membersAt(node, credentials);
+        const members = await this.#discover(node, credentials);
         this.#nodes.learn(members);
         const { near } = this.#nodes;
         if (near.every(({ isUnproven }) => isUnproven))
@@ -157,18 +156,6 @@ export class Discovery {
         this.seeksLeader = false;
         return;
       }
-    }
-  }
-
-  async #membersAt(node: Node, credentials: Credentials): Promise<readonly KnownMember[]> {
-    try {
-      return await this.#discover(node, credentials);
-    } catch (error) {
-      if (!hasCode(error, 'request.unknown-operation')) throw error;
-      // Earlier releases list their members only for administrators.
-      const { operation, response } = methods['cluster.status'];
-      const bytes = await this.#send(node, operation, { token: credentials.token, namespace: '' });
-      return readResponse(operation, () => decodeMessage(response, bytes)).members;
     }
   }
 

@@ -27,11 +27,6 @@ export { type Lookup, systemLookup } from './names/host-names.ts';
 export { sharedLookup, shareHostNames } from './names/resolver.ts';
 export type { CallOptions, ClientOptions, ConnectOptions } from './options.ts';
 export type { ClientLogin } from './own-identity/index.ts';
-export {
-  PipelinedCall,
-  type PipelineProtocol,
-  type PipelineSessionOptions,
-  protocolOfClients,
-} from './pipelined-call.ts';
+export { PipelinedCall } from './pipelined-call.ts';
 export type { RestoreOptions, WatchBatch, WatchOptions, WatchRequest } from './streams.ts';
 export { switchRegion } from './switch-region.ts';

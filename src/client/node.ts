@@ -2,9 +2,9 @@ import { type Client, connectivityState, Metadata } from '@grpc/grpc-js';
 import { caOption } from '../lib/index.ts';
 import { type Address, isPlaintext, parseAddress } from './address.ts';
 import { channelReady, noConnection, openChannel, requireOpenPort } from './channel.ts';
+import { CheckedPipeline } from './checked-pipeline.ts';
 import { abortFailure, unreachable } from './failures.ts';
 import { type ClientSettings, clientBounds } from './options.ts';
-import { PipelinedCall } from './pipelined-call.ts';
 
 /** The header with the name that the program calls itself. */
 export const CONSUMER_HEADER = 'x-strongroom-consumer';
@@ -29,9 +29,9 @@ export class Node {
   readonly #settings: ClientSettings;
   #channel: Client | undefined;
   #channelCa = '';
-  #cli: PipelinedCall | undefined;
+  #cli: CheckedPipeline | undefined;
   #connecting: Promise<Client> | undefined;
-  #opening: Promise<PipelinedCall> | undefined;
+  #opening: Promise<CheckedPipeline> | undefined;
   readonly #closing = new AbortController();
 
   /** @throws StrongroomError `request.invalid` */
@@ -77,12 +77,17 @@ export class Node {
    * @param waitMs timeout of this caller. The caller that began to connect may have had a longer one.
    * @throws StrongroomError `client.unreachable` if nothing was sent, or the failure for an aborted `signal`.
    */
-  cli(waitMs: number, signal?: AbortSignal): Promise<PipelinedCall> {
+  cli(waitMs: number, signal?: AbortSignal): Promise<CheckedPipeline> {
     if (this.#cli !== undefined && !this.#cli.ended) return Promise.resolve(this.#cli);
     this.#opening ??= this.#open().finally(() => {
       this.#opening = undefined;
     });
     return this.#within(this.#opening, waitMs, signal);
+  }
+
+  /** Waits for `CheckedPipeline.check`, within the caller's timeout. */
+  requireRecent(pipeline: CheckedPipeline, waitMs: number, signal?: AbortSignal): Promise<void> {
+    return this.#within(pipeline.check(), waitMs, signal);
   }
 
   get #closed(): boolean {
@@ -95,14 +100,20 @@ export class Node {
     this.#channel?.close();
   }
 
-  async #open(): Promise<PipelinedCall> {
+  async #open(): Promise<CheckedPipeline> {
     const channel = await this.channel();
     if (this.#closed) throw closed();
-    const { clock, consumer } = this.#settings;
+    const { clock, consumer, acceptsOldNodes } = this.#settings;
     const onSilent = () => this.#leave(channel);
     const metadata = new Metadata();
     if (consumer !== undefined) metadata.set(CONSUMER_HEADER, consumer);
-    this.#cli = new PipelinedCall(channel, { target: this.target, clock, metadata, onSilent });
+    this.#cli = new CheckedPipeline(channel, {
+      target: this.target,
+      clock,
+      metadata,
+      onSilent,
+      acceptsOldNodes,
+    });
     return this.#cli;
   }
 

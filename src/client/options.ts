@@ -59,6 +59,8 @@ export interface ClientOptions {
    * Whether to use the proxy in the environment variable `grpc_proxy`, except for hosts in `no_proxy`. Default: true.
    */
   readonly proxy?: boolean | undefined;
+  /** Turns off the refusal of nodes before the previous release, which may ignore what a call asks for. For tests of upgrades. */
+  readonly acceptsOldNodes?: boolean | undefined;
   /** Operations of plug-ins, as they declare them. The client's protocol files do not include them. */
   readonly operations?: readonly DeclaredOperation[] | undefined;
   readonly clock?: Clock | undefined;
@@ -107,6 +109,7 @@ export interface ClientSettings {
   readonly timeoutMs: number;
   readonly onWaiting: (because: StrongroomError, elapsedMs: number) => void;
   readonly proxy: boolean;
+  readonly acceptsOldNodes: boolean;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -139,6 +142,7 @@ export function settingsFrom(
     onWaiting: options.onWaiting ?? (() => {}),
     // The proxies for browsing (`https_proxy`) rarely lead to a vault in the internal network, so they are ignored.
     proxy: (options.proxy ?? true) && (process.env['grpc_proxy'] ?? '') !== '',
+    acceptsOldNodes: options.acceptsOldNodes ?? false,
     clock: options.clock ?? waitingClock,
     random: options.random ?? new SystemRandom(),
   };

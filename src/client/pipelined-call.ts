@@ -1,11 +1,10 @@
 import { type Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
-import type { Notice, OnNotice } from '../lib/index.ts';
+import type { OnNotice } from '../lib/index.ts';
 import {
   asBuffer,
   type Cancellation,
   type Clock,
   NumberMap,
-  type ReportedFailure,
   reportedError,
   StrongroomError,
   type Timer,
@@ -22,32 +21,6 @@ import { clientBounds } from './options.ts';
 
 const open = methods['pipeline.open'];
 type PipelineCall = Input<messages.PipelineCall> & { readonly operation: string };
-
-/** How calls and responses are encoded. */
-export interface PipelineProtocol {
-  /** The path of the gRPC method. */
-  readonly path: string;
-  /** The message that is sent first on the stream, before any call. */
-  readonly greeting?: Uint8Array;
-  /** Whether all nodes with this protocol accept the field for a request's age, so that it needs no negotiation. */
-  readonly hasAge?: boolean;
-  encode(frame: {
-    readonly calls: readonly (PipelineCall & { readonly id: number })[];
-    readonly cancel: readonly number[];
-  }): Uint8Array;
-  /** Decodes a frame of responses. @throws if the bytes are malformed. */
-  decode(bytes: Uint8Array): readonly (Notice & {
-    readonly id: number;
-    readonly response: Uint8Array;
-    readonly error?: ReportedFailure | undefined;
-  })[];
-}
-
-export const protocolOfClients: PipelineProtocol = {
-  path: open.path,
-  encode: (frame) => encodeMessage(open.request, frame),
-  decode: (bytes) => decodeMessage(open.response, bytes).answers,
-};
 
 export interface PipelineSessionOptions {
   /** The name of the node in error messages. */
@@ -72,7 +45,8 @@ export interface PipelineSessionOptions {
    */
   readonly waitsForSign?: boolean;
   readonly bounds?: SessionBounds;
-  readonly protocol?: PipelineProtocol;
+  /** Returns the proof that this node is unsealed, which is sent with each call to another node. */
+  readonly keyProof?: () => Uint8Array | undefined;
 }
 
 interface SessionBounds {
@@ -101,7 +75,6 @@ interface Pending {
 /** One open pipeline to one node. Calls of one turn of the event loop are sent in one frame. */
 export class PipelinedCall {
   readonly #options: PipelineSessionOptions;
-  readonly #protocol: PipelineProtocol;
   readonly #bounds: SessionBounds;
   readonly #clock: Clock;
   readonly #stream: ClientDuplexStream<Buffer, Buffer>;
@@ -118,34 +91,18 @@ export class PipelinedCall {
   /** How many frames were received. */
   #framesReceived = 0;
   #silence: Timer | undefined;
-  /** Whether the node accepts the field for a request's age. An older version would end the stream because of it. */
-  #takesAge: boolean;
-  /** Whether the node accepts the field with the name of a forwarded request's client. */
-  #takesConsumer = false;
-  /** Whether the node accepts the field with the region of a forwarded request's client. Implies `#takesConsumer`. */
-  #takesRegion = false;
-  /** Whether the node accepts the field with a call's trace context. */
-  #takesTrace = false;
 
   constructor(channel: Client, options: PipelineSessionOptions) {
-    const { protocol = protocolOfClients, metadata = new Metadata() } = options;
     this.#options = options;
-    this.#protocol = protocol;
     this.#bounds = options.bounds ?? clientBounds;
     this.#clock = options.clock;
-    this.#takesAge = protocol.hasAge === true;
     this.#stream = channel.makeBidiStreamRequest<Buffer, Buffer>(
-      protocol.path,
+      open.path,
       (bytes) => bytes,
       (bytes) => bytes,
-      metadata,
+      options.metadata ?? new Metadata(),
     );
-    if (protocol.greeting !== undefined) this.#stream.write(asBuffer(protocol.greeting));
     this.#stream.on('metadata', (headers: Metadata) => {
-      this.#takesAge ||= headers.get('x-strongroom-accepts').includes('request-age');
-      this.#takesConsumer = headers.get('x-strongroom-accepts-behalf').includes('consumer');
-      this.#takesRegion = headers.get('x-strongroom-accepts-region').includes('region');
-      this.#takesTrace = headers.get('x-strongroom-accepts-trace').includes('traceparent');
       this.#isTaken = true;
       options.onTaken?.(headers);
       this.#schedule();
@@ -228,26 +185,19 @@ export class PipelinedCall {
   }
 
   #flush(): void {
-    const mustWait = !this.#isTaken && this.#needsSign();
+    const mustWait = !this.#isTaken && this.#options.waitsForSign === true;
     while (!this.#ended && !this.#blocked && !mustWait) {
       const calls = this.#nextCalls();
       const cancel = this.#cancelled.splice(0, clientBounds.frameCallsMax);
       if (calls.length === 0 && cancel.length === 0) return;
-      const frame = this.#protocol.encode({ calls, cancel });
+      const frame = encodeMessage(open.request, { calls, cancel });
       this.#blocked = !this.#stream.write(asBuffer(frame));
     }
   }
 
-  /**
-   * Whether calls must wait for the node's headers. Those with a trace do, because only some nodes accept that field.
-   */
-  #needsSign(): boolean {
-    if (this.#options.waitsForSign === true) return true;
-    return this.#queue.some(({ call }) => (call.traceparent ?? '') !== '');
-  }
-
-  #nextCalls(): Parameters<PipelineProtocol['encode']>[0]['calls'] {
-    const calls: (PipelineCall & { readonly id: number })[] = [];
+  #nextCalls(): PipelineCall[] {
+    const calls: PipelineCall[] = [];
+    const keyProof = this.#options.keyProof?.();
     let bytes = 0;
     let taken = 0;
     for (const pending of this.#queue) {
@@ -258,7 +208,9 @@ export class PipelinedCall {
       this.#inFlight.set(id, pending);
       pending.id = id;
       this.#queuedBytes -= pending.bytes;
-      calls.push({ ...this.#understood(pending.call), id });
+      calls.push(
+        keyProof === undefined ? { ...pending.call, id } : { ...pending.call, id, keyProof },
+      );
       bytes += pending.bytes;
       taken++;
     }
@@ -266,28 +218,11 @@ export class PipelinedCall {
     return calls;
   }
 
-  /** Removes the fields for which a node of an older version would end the stream. */
-  #understood(call: PipelineCall): PipelineCall {
-    const { requestAgeMs, behalf } = call;
-    const isTooOld = requestAgeMs !== undefined && !this.#takesAge;
-    const isTooNamed = !this.#takesRegion && behalf !== undefined;
-    const isTooTraced = !this.#takesTrace && (call.traceparent ?? '') !== '';
-    if (!isTooOld && !isTooNamed && !isTooTraced) return call;
-    return {
-      ...call,
-      ...(isTooOld ? { requestAgeMs: undefined } : {}),
-      ...(isTooTraced ? { traceparent: '' } : {}),
-      ...(isTooNamed
-        ? { behalf: { ...behalf, region: '', ...(this.#takesConsumer ? {} : { consumer: '' }) } }
-        : {}),
-    };
-  }
-
   #onResponses(bytes: Buffer): void {
     this.#framesReceived++;
-    let responses: ReturnType<PipelineProtocol['decode']>;
+    let responses: readonly messages.PipelineAnswer[];
     try {
-      responses = this.#protocol.decode(bytes);
+      responses = decodeMessage(open.response, bytes).answers;
     } catch {
       // An undecodable frame closes the stream, because its responses can't be matched to calls. All calls are then
       // retried.

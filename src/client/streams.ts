@@ -193,7 +193,7 @@ export interface RestoreOptions {
   readonly shares?: readonly string[];
   /** Whether tokens that ended after the snapshot was taken become valid again. */
   readonly reviveTokens?: boolean;
-  /** Whether only the report is made. An earlier release refuses this and the next three options. */
+  /** Whether only the report is made. */
   readonly dryRun?: boolean;
   /** Whether newer keys, passwords, leases and revocations are kept. A leader keeps them by default since 0.5.0. */
   readonly carryForward?: boolean | undefined;
@@ -201,7 +201,7 @@ export interface RestoreOptions {
   readonly rehearsal?: boolean;
   /** The id of a replaced state, which is restored instead of a file. */
   readonly replacedState?: string;
-  /** The paths that are not carried forward, each with its namespace in front. A release before 0.4.0 refuses them. */
+  /** The paths that are not carried forward, each with its namespace in front. */
   readonly except?: readonly string[];
   /** Called with everything that the restore loses or carries forward. */
   readonly onReport?: (report: messages.ClusterRestoreReport) => void;
@@ -326,15 +326,18 @@ async function* serverStream(
 }
 
 /**
- * Connects to a node, and retries until the call's timeout, because on a busy machine a connection may take longer than
- * one attempt allows.
+ * Connects to a node that is not too old. It retries until the call's timeout, because on a busy machine a connection
+ * may take longer than one attempt allows.
  */
 async function channelInTime(caller: Calls, options: CallOptions): Promise<Client> {
   const { clock, onWaiting, random, timeoutMs } = caller.settings;
   const sinceMs = clock.monotonicMs();
   for (let failures = 1; ; failures++) {
     try {
-      return (await reachableNode(caller, options, false)).channel;
+      const { node, channel } = await reachableNode(caller, options, false);
+      const pipeline = await node.cli(clientBounds.connectMs, options.signal);
+      await node.requireRecent(pipeline, clientBounds.connectMs, options.signal);
+      return channel;
     } catch (error) {
       const waitedMs = clock.monotonicMs() - sinceMs;
       const isTemporary =

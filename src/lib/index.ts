@@ -146,12 +146,13 @@ export {
   VAULT_CURRENT,
   VAULT_SPOKEN,
   vaultVersion,
+  versionInVaultVersion,
 } from './program-version.ts';
 export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from './random.ts';
 export { type OnBack, ReachabilityProbes } from './reachability-probes.ts';
 export { isReadFault, readAroundFaults } from './read-around-faults.ts';
 export { RecentCache } from './recent-cache.ts';
-export { isTooOld, RELEASES, tooOldReason } from './releases.ts';
+export { isTooOld, RELEASES, requireRecentNode, tooOldReason, VERSION_HEADER } from './releases.ts';
 export { RequestPace } from './request-pace.ts';
 export { responseText } from './response-text.ts';
 export { safeForTerminal } from './safe-for-terminal.ts';

@@ -16,6 +16,11 @@ export function vaultVersion(version = ''): string {
   return `${VAULT_CURRENT}+strongroom-${version.replace(/[.+]/g, '-')}-ent`;
 }
 
+/** The release of Strongroom that a text of `vaultVersion` names. Undefined for the version of another product. */
+export function versionInVaultVersion(text: string): string | undefined {
+  return /\+strongroom[-.](\d+)[-.](\d+)[-.](\d+)/.exec(text)?.slice(1).join('.');
+}
+
 /**
  * The version of this program and the identity of its build, as in `0.1.0+5d41402abc4b`: two nodes with the same text
  * run the same modules. Without a build identity, the program runs from its sources.

@@ -1,4 +1,5 @@
 /** The releases, and the rule that only neighbouring ones work together. */
+import { StrongroomError } from './errors/strongroom-error.ts';
 
 /** The newest data format of each release, the oldest release first. The last one is this release. */
 export const RELEASES = {
@@ -25,6 +26,16 @@ export function isTooOld(version: string): boolean {
 export function tooOldReason(node: string, version?: string): string {
   const runs = version === undefined ? 'an earlier release' : `Strongroom ${version}`;
   return `${node} runs ${runs}, and this release works only with ${PREVIOUS_RELEASE} or later. To upgrade, stop all nodes, then start them with this release, which migrates the data (docs/guides/operations/upgrade.md)`;
+}
+
+/** The header of a client's pipeline in which the node reports its version. */
+export const VERSION_HEADER = 'x-strongroom-version';
+
+/** For commands and the client library. @throws StrongroomError `node.too-old` */
+export function requireRecentNode(address: string, version: string): void {
+  if (!isTooOld(version)) return;
+  const why = tooOldReason(`the node at ${address}`, version);
+  throw new StrongroomError('node.too-old', `Cannot use this cluster: ${why}`);
 }
 
 function rankOf(version: string): number {

@@ -34,7 +34,7 @@ export class FakeVault implements Vault {
   }
 
   async handle(request: VaultRequest): Promise<VaultResponse> {
-    // Clients send this by themselves. Without a handler, the fake responds like an earlier release.
+    // Clients send this by themselves. Without a handler it is refused, and not counted among the requests.
     if (request.operation === 'cluster.discover' && !this.handlers.has(request.operation))
       throw new StrongroomError('request.unknown-operation', 'Unknown operation');
     this.requests.push(request);

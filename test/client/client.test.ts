@@ -3,7 +3,6 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect as connectTo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { rootCertificates } from 'node:tls';
-import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import { expect, test, vi } from 'vitest';
 import { type ClientOptions, connect, type StrongroomClient } from '../../src/client/index.ts';
 import {
@@ -13,7 +12,6 @@ import {
   systemClock,
   utf8Bytes,
 } from '../../src/lib/index.ts';
-import { decodeMessage, encodeMessage, methods } from '../../src/lib/wire/index.ts';
 import type { VaultRequest } from '../../src/vault/index.ts';
 import { FakeVault } from '../api/fake-vault.ts';
 import { ApiFixture } from '../api/fixture.ts';
@@ -38,6 +36,17 @@ const members = (...fixtures: readonly (readonly [ApiFixture, string, string])[]
     members: fixtures.map(([fixture, role, region], at) => ({
       node: at + 1,
       role,
+      region,
+      apiAddress: fixture.address,
+    })),
+  },
+});
+
+const nodes = (...fixtures: readonly (readonly [ApiFixture, string, string])[]) => ({
+  payload: {
+    revision: 1,
+    nodes: fixtures.map(([fixture, role, region]) => ({
+      isLeader: role === 'leader',
       region,
       apiAddress: fixture.address,
     })),
@@ -236,15 +245,16 @@ test('the client moves from a node that is cut off to one that knows the leader'
   await using elected = await ApiFixture.start();
   await using client = await clientOf([cutOff, elected]);
   // It was the leader, so all writes went there.
-  const status = (role: string) => () => Promise.resolve(members([cutOff, role, 'local']));
-  cutOff.vault.handlers.set('cluster.status', status('leader'));
+  cutOff.vault.handlers.set('cluster.status', async () => members([cutOff, 'leader', 'local']));
   await client.call('cluster.status', {});
   await client.call('kv.put', secret);
   expect(elected.vault.requests).toHaveLength(0);
 
-  cutOff.vault.handlers.set('cluster.status', status('pre-candidate'));
-  elected.vault.handlers.set('cluster.status', () =>
-    Promise.resolve(members([cutOff, 'unreachable', 'local'], [elected, 'leader', 'local'])),
+  cutOff.vault.handlers.set('cluster.discover', async () =>
+    nodes([cutOff, 'pre-candidate', 'local']),
+  );
+  elected.vault.handlers.set('cluster.discover', () =>
+    Promise.resolve(nodes([cutOff, 'unreachable', 'local'], [elected, 'leader', 'local'])),
   );
   const refusals: VaultRequest[] = [];
   cutOff.vault.handlers.set('kv.put', (request) => {
@@ -277,15 +287,15 @@ test('the client looks for the new leader after an election, even if a replica f
   const vault = new FakeVault();
   await using voter = await ApiFixture.start();
   await using replica = await ApiFixture.start({}, { vault });
-  await using client = await clientOf([voter, replica]);
+  await using client = await clientOf([voter, replica], { discoversEarly: false });
   let isElecting = true;
   const leaderUnknown = deferred<void>();
   let requests = 0;
   for (const api of [voter, replica])
-    api.vault.handlers.set('cluster.status', () => {
+    api.vault.handlers.set('cluster.discover', () => {
       if (++requests === 2) leaderUnknown.resolve();
       const role = isElecting ? 'candidate' : 'leader';
-      return Promise.resolve(members([voter, role, 'eu'], [replica, 'replica', 'us']));
+      return Promise.resolve(nodes([voter, role, 'eu'], [replica, 'replica', 'us']));
     });
   const led = deferred<void>();
   voter.vault.handlers.set('kv.put', () => {
@@ -311,14 +321,15 @@ test('the client also looks for the new leader if a watch was the first to lose 
   const old = await ApiFixture.start();
   await using follower = await ApiFixture.start();
   await using elected = await ApiFixture.start();
-  await using client = await clientOf([old, follower, elected]);
-  const status = (api: ApiFixture, roles: readonly [string, string, string]) => {
-    const [one, two, three] = roles;
-    const answer = members([old, one, 'eu'], [follower, two, 'eu'], [elected, three, 'eu']);
-    api.vault.handlers.set('cluster.status', () => Promise.resolve(answer));
-  };
-  status(old, ['leader', 'follower', 'follower']);
-  for (const api of [follower, elected]) status(api, ['unreachable', 'follower', 'leader']);
+  await using client = await clientOf([old, follower, elected], { discoversEarly: false });
+  old.vault.handlers.set('cluster.status', async () => members([old, 'leader', 'eu']));
+  const later = nodes(
+    [old, 'unreachable', 'eu'],
+    [follower, 'follower', 'eu'],
+    [elected, 'leader', 'eu'],
+  );
+  for (const api of [follower, elected])
+    api.vault.handlers.set('cluster.discover', async () => later);
   await client.call('cluster.status', {});
   old.vault.tell({ events: [], revision: 1 });
   const interrupted = deferred<void>();
@@ -418,8 +429,8 @@ test("calls go to the client's region, and stale reads still see the client's ow
   await using leader = await ApiFixture.start();
   await using near = await ApiFixture.start();
   for (const api of [leader, near])
-    api.vault.handlers.set('cluster.status', () =>
-      Promise.resolve(members([leader, 'leader', 'eu'], [near, 'replica', 'us'])),
+    api.vault.handlers.set('cluster.discover', () =>
+      Promise.resolve(nodes([leader, 'leader', 'eu'], [near, 'replica', 'us'])),
     );
   near.vault.handlers.set('kv.get', () => Promise.resolve({ payload: { revision: 0 } }));
   await using client = await clientOf([leader], { region: 'us' });
@@ -440,13 +451,13 @@ test('a stale read does not wait until the leader is known', async () => {
   await using near = await ApiFixture.start();
   await using silent = await ApiFixture.start();
   // The region is cut off. Its replica answers, but a voter in another region doesn't.
-  near.vault.handlers.set('cluster.status', () =>
-    Promise.resolve(members([near, 'replica', 'us'], [silent, 'unreachable', 'eu'])),
+  near.vault.handlers.set('cluster.discover', () =>
+    Promise.resolve(nodes([near, 'replica', 'us'], [silent, 'unreachable', 'eu'])),
   );
   near.vault.handlers.set('kv.get', () => Promise.resolve({ payload: { revision: 1 } }));
   const received = deferred<void>();
   const never = deferred<never>();
-  silent.vault.handlers.set('cluster.status', () => {
+  silent.vault.handlers.set('cluster.discover', () => {
     received.resolve();
     return never.promise;
   });
@@ -473,12 +484,12 @@ test('a call that another node may have applied is not retried if that is unsafe
 test('a client that may not list the nodes is refused once, and not before each read', async () => {
   await using api = await ApiFixture.start();
   let requests = 0;
-  api.vault.handlers.set('cluster.status', async () => {
+  api.vault.handlers.set('cluster.discover', async () => {
     requests++;
     throw new StrongroomError('auth.permission-denied', 'Permission denied');
   });
   api.vault.handlers.set('kv.get', async () => ({ payload: { revision: 1 } }));
-  await using client = await clientOf([api], { region: 'eu' });
+  await using client = await clientOf([api], { region: 'eu', discoversEarly: false });
   const eventual = { consistency: { kind: 'eventual' } } as const;
   for (let i = 0; i < 5; i++) await client.call('kv.get', { path: 'x' }, eventual);
   expect(requests).toBe(1);
@@ -629,46 +640,4 @@ test("a node's report that the outcome of a write is unknown ends the call at on
     code: 'raft.outcome-unknown',
   });
   expect(api.vault.requests).toHaveLength(1);
-});
-
-test('a node of an older version is not sent the age of a request, because it would refuse the field', async () => {
-  const { path, request, response } = methods['pipeline.open'];
-  const frames: Buffer[] = [];
-  const asIs = (bytes: Buffer) => bytes;
-  const definition = {
-    path,
-    requestStream: true,
-    responseStream: true,
-    requestSerialize: asIs,
-    requestDeserialize: asIs,
-    responseSerialize: asIs,
-    responseDeserialize: asIs,
-  };
-  const oldServer = new Server();
-  oldServer.addService(
-    { open: definition },
-    {
-      open: (call: ServerDuplexStream<Buffer, Buffer>) => {
-        call.on('data', (bytes: Buffer) => {
-          const { calls } = decodeMessage(request, bytes);
-          if (calls.some(({ operation }) => operation === 'kv.put')) frames.push(bytes);
-          const error = { code: frames.length < 3 ? 'raft.outcome-unknown' : 'kv.not-found' };
-          const answers = calls.map(({ id }) => ({ id, error }));
-          call.write(Buffer.from(encodeMessage(response, { answers })));
-        });
-        call.on('end', () => call.end());
-      },
-    },
-  );
-  const port = await new Promise<number>((resolve) => {
-    const insecure = ServerCredentials.createInsecure();
-    oldServer.bindAsync('127.0.0.1:0', insecure, (_error, bound) => resolve(bound));
-  });
-  await using client = await connect({ addresses: [`http://127.0.0.1:${port}`], token: 't' });
-  await expect(client.call('kv.put', secret)).rejects.toMatchObject({ code: 'kv.not-found' });
-  expect(frames).toHaveLength(3);
-  for (const bytes of frames) {
-    expect(decodeMessage(request, bytes).calls[0]).toMatchObject({ requestAgeMs: 0 });
-  }
-  oldServer.forceShutdown();
 });

@@ -144,6 +144,8 @@ export class LocalCluster implements AsyncDisposable {
       region: options.region,
       // Callers choose the nodes, and count their requests.
       discoversEarly: false,
+      // Tests of upgrades fill the nodes of any release.
+      acceptsOldNodes: this.program !== undefined,
     });
     this.#clients.push(client);
     return client;

@@ -1,4 +1,4 @@
-import type { StrongroomError } from '../../lib/index.ts';
+import { programVersion, type StrongroomError, VERSION_HEADER } from '../../lib/index.ts';
 import { anyMethods, decodeStrictly, type messages, methods } from '../../lib/wire/index.ts';
 import { asFailure } from '../calls/as-failure.ts';
 import {
@@ -24,11 +24,12 @@ export function pipelineHandler(
   runner: CallRunner,
   pipelines: Set<Pipeline>,
 ): (call: StreamingCall) => void {
+  const headers = { ...ACCEPTS, [VERSION_HEADER]: programVersion() };
   return (call) => {
     try {
       const defaults = runner.callerOf(call.headers, call.peer, open.operation);
       const close = runner.openStream(defaults.remoteAddress);
-      call.begin(ACCEPTS);
+      call.begin(headers);
       const pipeline = new Pipeline(new ClientCalls(runner, defaults, call.headers), call, () => {
         pipelines.delete(pipeline);
         close();

@@ -21,7 +21,7 @@ const open = methods['pipeline.open'];
 /** Header with the challenge for the `keyProof` of all calls on a stream. */
 export const CHALLENGE_HEADER = 'x-strongroom-challenge';
 
-/** The headers that announce which details of a forwarded client this version accepts. Older nodes reject them. */
+/** A node of 0.4.0 sends these details of its client only if they are announced. */
 const BEHALF_ACCEPTS = {
   'x-strongroom-accepts-behalf': 'consumer',
   'x-strongroom-accepts-region': 'region',
@@ -68,11 +68,11 @@ export function openNodePipeline(
 }
 
 /** Runs a call that another node has sent. @returns the encoded response. */
-export async function handleNode(
+async function handleNode(
   requester: RequestingNode,
   call: messages.PipelineCall,
   signal: Cancellation,
-  notes?: VaultRequest['notes'],
+  notes: VaultRequest['notes'],
 ): Promise<Uint8Array> {
   const { operation, behalf } = call;
   if (behalf === undefined) return requester.answer(call, signal);

@@ -16,7 +16,7 @@ import { Outbox } from './outbox.ts';
 import type { StreamingCall } from './streaming-call.ts';
 
 const pipelineOpen = methods['pipeline.open'];
-/** The header that announces newer frame fields to clients, because a node rejects fields that it doesn't know. */
+/** Clients and nodes of 0.4.0 send these fields only if they are announced. */
 export const ACCEPTS = {
   'x-strongroom-accepts': 'request-age',
   'x-strongroom-accepts-trace': 'traceparent',

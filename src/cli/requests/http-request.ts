@@ -6,7 +6,15 @@ import {
   VaultHttp,
   type VaultResponse,
 } from '../../client/vault-http/index.ts';
-import { afterUnknownOutcome, hasCode, reportedError, StrongroomError } from '../../lib/index.ts';
+import {
+  afterUnknownOutcome,
+  errorMessage,
+  hasCode,
+  reportedError,
+  requireRecentNode,
+  StrongroomError,
+  versionInVaultVersion,
+} from '../../lib/index.ts';
 import type { PathRequest, Target } from '../io.ts';
 import { notInBody } from '../output/notices.ts';
 
@@ -39,11 +47,14 @@ export async function requestPath(
 }
 
 /** Whether a failed request may go to another node. A write may only if it certainly did nothing. */
-function mayTryAnother(error: StrongroomError, { method }: PathRequest): boolean {
-  const isRead = method === 'GET' || method === 'LIST';
-  if (isRead) return error.traits.retry === 'other-node';
+function mayTryAnother(error: StrongroomError, request: PathRequest): boolean {
+  if (isRead(request)) return error.traits.retry === 'other-node';
   if (error.details['mayBeApplied'] === true) return false;
   return hasCode(error, 'client.unreachable', 'seal.sealed', 'node.stopping', 'raft.no-leader');
+}
+
+function isRead({ method }: Pick<PathRequest, 'method'>): boolean {
+  return method === 'GET' || method === 'LIST';
 }
 
 async function requestFrom(
@@ -64,6 +75,7 @@ async function requestFrom(
     consistency: target.consistency,
     timeoutMs: target.deadlineMs,
   });
+  if (!isRead(request)) await refuseOldNode(node, address, signal);
   const response = await node.send({
     ...request,
     body: body === undefined ? undefined : Buffer.from(body),
@@ -78,6 +90,21 @@ async function requestFrom(
   const { warning, ...age } = noticeIn(response.headers);
   onNotice?.(text === '' ? age : { ...age, warning: notInBody(warning, response.body) });
   return text || warningIn(response.headers);
+}
+
+/**
+ * Asks for the node's version on the connection that the write will use. Vault, OpenBao and proxies report none of ours.
+ * @throws StrongroomError `node.too-old`, or `client.unreachable` because the write was not sent.
+ */
+async function refuseOldNode(node: VaultHttp, address: string, signal: AbortSignal): Promise<void> {
+  const status = { method: 'GET', path: 'sys/seal-status', token: '', namespace: '' } as const;
+  const { bytes } = await node.send({ ...status, signal }).catch((cause: unknown) => {
+    if (!hasCode(cause, 'request.deadline-exceeded')) throw cause;
+    const message = `Cannot read the version of ${address}: ${errorMessage(cause)}`;
+    throw new StrongroomError('client.unreachable', message, { cause });
+  });
+  const version = versionInVaultVersion(bytes.toString('utf8'));
+  if (version !== undefined) requireRecentNode(address, version);
 }
 
 /** Returns the warning header of a response without a body, as the JSON that other warnings come in. */

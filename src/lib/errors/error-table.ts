@@ -14,6 +14,7 @@ export const errorTable = {
   'client.unreachable': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },
   'node.stopping': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },
   'node.address-unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'never' },
+  'node.too-old': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
   'node.internal': { grpc: 'INTERNAL', http: 500, retry: 'never' },
 
   'raft.not-leader': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },

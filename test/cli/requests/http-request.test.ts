@@ -3,6 +3,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
 import { requestPath } from '../../../src/cli/requests/http-request.ts';
+import { hasCode } from '../../../src/lib/index.ts';
 
 it.each([
   [503, 'raft.outcome-unknown'],
@@ -12,7 +13,8 @@ it.each([
   async (failure, code) => {
     const received: string[] = [];
     const node = async (name: string, status: number, headers: Record<string, string>) => {
-      const server = createServer(({ method, headers: sent }, response) => {
+      const server = createServer(({ method, url, headers: sent }, response) => {
+        if (url === '/v1/sys/seal-status') return void response.end('{}');
         received.push(`${method} ${name} by ${String(sent['x-strongroom-consumer'])}`);
         response.writeHead(status, headers).end('{}');
       }).listen(0, '127.0.0.1');
@@ -24,17 +26,7 @@ it.each([
       'x-strongroom-refusal': '1-abcdefgh',
     });
     const other = await node('other', 200, {});
-    const portOf = (server: Server) => (server.address() as AddressInfo).port;
-    const target = {
-      addresses: [unsure, other].map((server) => `127.0.0.1:${portOf(server)}`),
-      ca: undefined,
-      insecurePlaintext: true,
-      token: undefined,
-      consumer: 'billing',
-      namespace: '',
-      region: undefined,
-      deadlineMs: 20_000,
-    };
+    const target = targetOf([unsure, other]);
     const { signal } = new AbortController();
     await expect(
       requestPath(target, { method: 'PUT', path: 'a', body: '{}' }, signal),
@@ -49,3 +41,36 @@ it.each([
     other.close();
   },
 );
+
+it.each([
+  ['1.17.0+strongroom.0.1.0.5d41402abc4b', false],
+  ['1.17.0+strongroom-0-3-0-5d41402abc4b', false],
+  ['1.17.0+strongroom-0-4-0-5d41402abc4b', true],
+  ['1.21.0+ent', true],
+])('a write to a server that reports %s is sent: %s', async (version, isSent) => {
+  const methods: unknown[] = [];
+  await using server = createServer(({ method }, response) => {
+    methods.push(method);
+    response.end(JSON.stringify({ version }));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { signal } = new AbortController();
+  const result = await requestPath(targetOf([server]), { method: 'PUT', path: 'a' }, signal).catch(
+    (error: unknown) => error,
+  );
+  expect(hasCode(result, 'node.too-old')).toBe(!isSent);
+  expect(methods).toEqual(isSent ? ['GET', 'PUT'] : ['GET']);
+});
+
+function targetOf(servers: readonly Server[]) {
+  return {
+    addresses: servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`),
+    ca: undefined,
+    insecurePlaintext: true,
+    token: undefined,
+    consumer: 'billing',
+    namespace: '',
+    region: undefined,
+    deadlineMs: 20_000,
+  };
+}

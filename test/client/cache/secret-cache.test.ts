@@ -94,7 +94,7 @@ describe('copies of secrets', () => {
       await all.promise;
       return (await answer?.(request)) ?? { payload: {} };
     });
-    vault.handlers.set('cluster.status', () => new Promise(() => {}));
+    vault.handlers.set('cluster.discover', () => new Promise(() => {}));
     await using function_ = await clientOf(api, { region: 'west', timeoutMs: 60_000 });
     await put('c', 1);
     await using secrets = function_.copies();

@@ -73,7 +73,7 @@ export function askAsExpired(address: string, tls: NodeTls): Promise<Witness | s
       if (error || socket.destroyed) return;
       // `nodeBehind` verifies the certificate, because the other node's may have expired, too.
       const secure = connect({ socket, ...peerContext(tls), rejectUnauthorized: false });
-      const closed = () => end('it is starting, or runs an earlier release');
+      const closed = () => end('it is starting');
       secure.on('error', closed).on('close', closed);
       secure.once('secureConnect', () => readStatement(secure, tls, end));
     });

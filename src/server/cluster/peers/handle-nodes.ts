@@ -1,4 +1,4 @@
-import { openNodePipeline, type RequestingNode, type StreamingCall } from '../../../api/index.ts';
+import { openNodePipeline, type RequestingNode } from '../../../api/index.ts';
 import { type Clock, equalBytes, StrongroomError } from '../../../lib/index.ts';
 import { runTask } from '../../../lib/jobs/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
@@ -10,7 +10,6 @@ import type { Members } from '../records/members.ts';
 import { encodeJson } from '../records/system-records.ts';
 import { type PeerConnection, trailersOf } from './incoming-call.ts';
 import { type KeyProof, newChallenge } from './key-proof.ts';
-import { handleLegacyNode, LEGACY_PATH } from './legacy-protocol.ts';
 import { handlePeer, type PeerCaller, type PeerHandlers } from './peer-exchange.ts';
 import { HELLO_HEADER } from './peer-link.ts';
 import type { PeerPort } from './peer-port.ts';
@@ -18,7 +17,7 @@ import { decodePeerRequest } from './peer-request.ts';
 import { hasRight, requireRight } from './peer-rights.ts';
 
 const { Hello } = internal.internal.v1;
-type Greeting = internal.internal.v1.Hello.$Properties | undefined;
+type Greeting = internal.internal.v1.Hello.$Properties;
 
 export interface HandleNodesDeps {
   readonly self: SelfIdentity;
@@ -34,21 +33,15 @@ export interface HandleNodesDeps {
 /** Answers the requests that other nodes send to `port`, for clients and for themselves. */
 export function handleNodes(port: Pick<PeerPort, 'answer'>, deps: HandleNodesDeps): void {
   const { clock, log } = deps;
-  const refusing = (call: StreamingCall) => (error: unknown) => {
-    log.warn({ error }, 'Refused a peer stream');
-    call.endWith(trailersOf(refusalStatus(error)));
-  };
   port.answer(methods['pipeline.open'].path, (call, from) => {
     try {
       const hello = Hello.decode(Buffer.from(String(call.headers[HELLO_HEADER] ?? ''), 'base64'));
       openNodePipeline(call, accept(deps, hello, from), { clock, log });
     } catch (error) {
-      refusing(call)(error);
+      log.warn({ error }, 'Refused a peer stream');
+      call.endWith(trailersOf(refusalStatus(error)));
     }
   });
-  port.answer(LEGACY_PATH, (call, from) =>
-    handleLegacyNode(call, (hello) => accept(deps, hello, from), refusing(call), log),
-  );
 }
 
 /** @throws StrongroomError `raft.wrong-cluster`, `cluster.unknown-member` */
@@ -79,7 +72,6 @@ function accept(
     knowsClients: (call) => hasRight(members.get(node), 'client-facts', hasKeys(call)),
     vault: {
       handle(request) {
-        // Earlier releases don't send their client's region.
         if (request.region !== undefined) return vault().handle(request);
         return vault().handle({ ...request, region: members.get(node)?.region });
       },

@@ -2,7 +2,6 @@ import { callOnBehalf, decodeResponse } from '../../../api/index.ts';
 import {
   type Cancellation,
   equalBytes,
-  hasCode,
   type Payload,
   StrongroomError,
   utf8Text,
@@ -91,11 +90,7 @@ export class PeerCalls {
     const challenge = newChallenge();
     const input = { kind: 'show-keys', challenge } as const;
     const wanted = this.#own?.keys.of({ as: 'asked', node, to: this.#own.node, challenge })();
-    const bytes = await this.#send(node, input, request.signal).catch((error: unknown) => {
-      // The node runs an earlier release, which does not know this request.
-      if (hasCode(error, 'request.invalid')) throw cannotShow(node);
-      throw error;
-    });
+    const bytes = await this.#send(node, input, request.signal);
     const { proof } = keyProofSchema.parse(JSON.parse(utf8Text(bytes)));
     const hasKeys = wanted !== undefined && equalBytes(wanted, Buffer.from(proof, 'base64'));
     if (!hasRight(this.#own?.members.get(node), 'client-token', hasKeys)) throw cannotShow(node);
@@ -115,14 +110,7 @@ export class PeerCalls {
   }
 
   async report(node: number, signal: Cancellation): Promise<NodeReport> {
-    const report = { kind: 'report' } as const;
-    try {
-      return decodeNodeReport(await this.#send(node, { ...report, details: true }, signal));
-    } catch (error) {
-      // A node of the first release does not know the field `details`.
-      if (!hasCode(error, 'request.invalid')) throw error;
-      return decodeNodeReport(await this.#send(node, report, signal));
-    }
+    return decodeNodeReport(await this.#send(node, { kind: 'report', details: true }, signal));
   }
 
   /** @returns the node's response, parsed from JSON. */
@@ -144,7 +132,7 @@ export class PeerCalls {
 function cannotShow(node: number): StrongroomError {
   return new StrongroomError(
     'seal.sealed',
-    `Cannot forward a client's request to node ${node}: it has not proved that it is unsealed, or runs an earlier release`,
+    `Cannot forward a client's request to node ${node}: it has not proved that it is unsealed`,
   );
 }
 
@@ -156,6 +144,5 @@ export async function handlePeer(
 ): Promise<unknown> {
   if (request.kind === 'alive') return {};
   if (request.kind !== 'report') return (await handlers.work(request, caller)) ?? {};
-  const { details, ...report } = handlers.report();
-  return request.details === true ? { ...report, details } : report;
+  return handlers.report();
 }

@@ -1,6 +1,6 @@
 import { type ChannelCredentials, type Client, Metadata } from '@grpc/grpc-js';
 import { CHALLENGE_HEADER, type NodeCall, takeNotes } from '../../../api/index.ts';
-import { PipelinedCall, type PipelineProtocol, protocolOfClients } from '../../../client/index.ts';
+import { PipelinedCall } from '../../../client/index.ts';
 import {
   asBuffer,
   type Cancellation,
@@ -20,7 +20,6 @@ import {
 import type { ResponseNotes } from '../../../vault/index.ts';
 import { encodeJson } from '../records/system-records.ts';
 import type { KeyProof } from './key-proof.ts';
-import { legacyProtocol } from './legacy-protocol.ts';
 
 const { Hello } = internal.internal.v1;
 
@@ -51,7 +50,7 @@ const channelOptions = {
 const SILENT_MS = 1_000;
 /** Timeout of the liveness probe. It tolerates an event loop that was busy for a second or two. */
 const SIGN_MS = 2_000;
-/** The liveness probe, which is answered at once. A node of an earlier version refuses it, which is enough. */
+/** The liveness probe, which is answered at once. */
 const SIGN = { operation: 'node.alive', request: encodeJson({ kind: 'alive' }) };
 
 export interface PeerLinkOptions {
@@ -73,7 +72,7 @@ export class PeerLink {
   readonly #options: PeerLinkOptions;
   readonly #connection: ConnectionCredentials;
   readonly #channel: Client;
-  #session: PipelinedCall;
+  readonly #session: PipelinedCall;
   #isLeaving = false;
   #watching: Timer | undefined;
 
@@ -81,7 +80,7 @@ export class PeerLink {
     this.#options = options;
     this.#connection = new ConnectionCredentials(options.credentials);
     this.#channel = openPeerClient(options.address, this.#connection, channelOptions);
-    this.#session = this.#open('of clients');
+    this.#session = this.#open();
   }
 
   /** Whether the other side has accepted the stream. */
@@ -114,15 +113,9 @@ export class PeerLink {
    * @throws StrongroomError `replication.unreachable`, `replication.outcome-unknown`, or the other node's error.
    */
   async send(call: NodeCall, signal: Cancellation, notes?: ResponseNotes): Promise<Uint8Array> {
-    const session = this.#session;
     this.#watch();
     try {
-      return await session.call(call, undefined, signal, takeNotes(notes));
-    } catch (error) {
-      // The node runs an earlier version and did not know this protocol, so the call is repeated in the older protocol.
-      if (session !== this.#session && !session.isTaken)
-        return await this.send(call, signal, notes);
-      throw error;
+      return await this.#session.call(call, undefined, signal, takeNotes(notes));
     } finally {
       if (this.#isLeaving && !this.isAwaited) this.close();
     }
@@ -148,36 +141,30 @@ export class PeerLink {
     });
   }
 
-  #open(protocol: 'of clients' | 'former'): PipelinedCall {
+  #open(): PipelinedCall {
     const { self, node, clock, keys } = this.#options;
     const hello = helloMessage(self, node);
     const metadata = new Metadata();
     metadata.set(HELLO_HEADER, asBuffer(Hello.encode(hello).finish()));
     let proof: (() => Uint8Array | undefined) | undefined;
-    const session: PipelinedCall = new PipelinedCall(this.#channel, {
+    return new PipelinedCall(this.#channel, {
       target: `node ${node}`,
       clock,
       bounds,
       waitsForSign: true,
       lost: (why, wasSent) => (wasSent ? this.#outcomeUnknown(why) : this.#unreachable(why)),
-      onEnd: (why) => this.#ended(session, why),
+      onEnd: (why) => this.#ended(why),
       onTaken(headers) {
         const [challenge] = headers.get(CHALLENGE_HEADER);
         if (typeof challenge === 'string')
           proof = keys?.of({ as: 'asking', node: self.node, to: node, challenge });
       },
-      ...(protocol === 'former'
-        ? { protocol: legacyProtocol(hello) }
-        : { protocol: withProof(() => proof?.()), metadata }),
+      metadata,
+      keyProof: () => proof?.(),
     });
-    return session;
   }
 
-  #ended(session: PipelinedCall, why: StrongroomError): void {
-    if (why.code === 'request.unknown-operation' && !session.isTaken) {
-      this.#session = this.#open('former');
-      return;
-    }
+  #ended(why: StrongroomError): void {
     this.#channel.close();
     this.#options.onClosed(this.#unreachable(why));
   }
@@ -191,25 +178,14 @@ export class PeerLink {
     );
   }
 
-  #unreachable({ message, cause }: StrongroomError): StrongroomError {
+  #unreachable(why: StrongroomError): StrongroomError {
+    const cause = why.cause ?? why;
     const { node } = this.#options;
-    const because = cause instanceof Error ? cause.message : message;
+    const because = cause instanceof Error ? cause.message : why.message;
     return new StrongroomError(
       'replication.unreachable',
       `Cannot forward a request to node ${node}: there is no connection: ${because}`,
       { cause, details: { node } },
     );
   }
-}
-
-/** The protocol of clients, with the proof that this node is unsealed. */
-function withProof(proofNow: () => Uint8Array | undefined): PipelineProtocol {
-  return {
-    ...protocolOfClients,
-    encode({ calls, cancel }) {
-      const keyProof = proofNow();
-      const proven = keyProof === undefined ? calls : calls.map((call) => ({ ...call, keyProof }));
-      return protocolOfClients.encode({ calls: proven, cancel });
-    },
-  };
 }

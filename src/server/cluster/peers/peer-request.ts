@@ -9,10 +9,7 @@ export const pinAttemptSchema = z.object({
   refusedTag: z.string().max(2).optional(),
 });
 
-/**
- * Fields that were added to the report after the first release. Its nodes reject unknown fields, so these are sent only
- * on request. None is required, because older nodes do not send them.
- */
+/** No field is required, because a node reports only what it knows, and the previous release may lack a field. */
 const reportDetailsSchema = z.object({
   /** When the node's certificate expires; 0 if the node does not say. */
   certificateEndsMs: z.number().default(0),
@@ -36,7 +33,7 @@ const reportDetailsSchema = z.object({
   roomBytes: z.number().optional(),
   /** The newest storage format that the node can read: see `DATA_FORMAT`. */
   dataFormat: z.number().optional(),
-  /** When the sources of the node's build were last changed. Older builds do not report it. */
+  /** When the sources of the node's build were last changed. Absent if it runs from its sources. */
   sourceDateMs: z.number().optional(),
   /** The node that feeds this replica now. */
   source: z.number().optional(),
@@ -153,6 +150,7 @@ export const READS_AT_ONCE = 500;
 const peerRequestSchema = z.discriminatedUnion('kind', [
   /** A liveness check, which gets an empty response at once. */
   z.strictObject({ kind: z.literal('alive') }),
+  /** Release 0.4.0 leaves the details out unless they are requested. */
   z.strictObject({ kind: z.literal('report'), details: z.boolean().optional() }),
   /** Queries the revision below which the node serves no state, even after a crash. */
   z.strictObject({ kind: z.literal('confirm') }),

@@ -105,10 +105,7 @@ export function requireRight(
   if (hasRight(member, access, hasKeys)) return;
   const refused = `Cannot serve "${access}" for another node`;
   if (hasRight(member, access, true)) {
-    throw new StrongroomError(
-      'seal.sealed',
-      `${refused}: it did not prove that it is unsealed; does it run an earlier release?`,
-    );
+    throw new StrongroomError('seal.sealed', `${refused}: it did not prove that it is unsealed`);
   }
   const who = member === undefined ? 'a node that is not a member' : `a ${member.kind}`;
   throw new StrongroomError('auth.permission-denied', `${refused}: ${who} may not request it`);

@@ -18,7 +18,6 @@ import {
 } from '../../../../src/server/cluster/certificates/index.ts';
 import { handleNodes } from '../../../../src/server/cluster/peers/handle-nodes.ts';
 import { KeyProof } from '../../../../src/server/cluster/peers/key-proof.ts';
-import { LEGACY_PATH } from '../../../../src/server/cluster/peers/legacy-protocol.ts';
 import { peerChannelCredentials } from '../../../../src/server/cluster/peers/peer-credentials.ts';
 import {
   PeerCalls,
@@ -62,12 +61,6 @@ export async function listen(port: PeerPort): Promise<string> {
   return port.listen('127.0.0.1:0', new ConnectionGate('peer', bounds, parts));
 }
 
-/**
- * The protocol between nodes that a port supports. `former` is the one of the first releases. It must not
- * give callers more rights.
- */
-export type Release = 'this' | 'former';
-
 /** An unsealed node with this keyring in its memory. */
 export function unsealed(keyring = 1): KeyProof {
   const keys = new KeyProof();
@@ -79,25 +72,17 @@ export function unsealed(keyring = 1): KeyProof {
  * Node 1, unsealed, with a vault that the test controls.
  * @returns its address.
  */
-export async function answeringNode(
-  parts: {
-    readonly handle?: Vault['handle'];
-    readonly handlers?: Partial<PeerHandlers>;
-    readonly kind?: Member['kind'];
-    readonly isMember?: () => boolean;
-    readonly members?: PeerGate;
-  },
-  release: Release = 'this',
-): Promise<string> {
+export async function answeringNode(parts: {
+  readonly handle?: Vault['handle'];
+  readonly handlers?: Partial<PeerHandlers>;
+  readonly kind?: Member['kind'];
+  readonly isMember?: () => boolean;
+  readonly members?: PeerGate;
+}): Promise<string> {
   const port = new PeerPort({ tls: one, clock: systemClock });
   const { handle = () => Promise.reject(new Error('It has no vault')), isMember } = parts;
   const { kind = 'voter' } = parts;
-  const answers: Pick<PeerPort, 'answer'> = {
-    answer(path, answer) {
-      if (release === 'this' || path === LEGACY_PATH) port.answer(path, answer);
-    },
-  };
-  handleNodes(answers, {
+  handleNodes(port, {
     self: { clusterId, node: 1 as NodeId, incarnation: 1 },
     vault: () => ({ handle }),
     handlers: parts.handlers as PeerHandlers,

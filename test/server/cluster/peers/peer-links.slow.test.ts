@@ -24,7 +24,6 @@ import {
   linksTo,
   listen,
   one,
-  type Release,
   unsealed,
 } from './nodes.ts';
 
@@ -32,7 +31,7 @@ const portOf = (address: string) => Number(address.split(':').at(-1));
 const failureOf = (work: Promise<unknown>) => work.catch((error: unknown) => error);
 const report = { node: 1, leader: 1, role: 'leader' } as NodeReport;
 
-describe.each<Release>(['this', 'former'])('a request to a node of %s release', (release) => {
+describe('a request to another node', () => {
   it('is answered concurrently with others, in any order, each to its caller', async () => {
     const gates = new Map<string, () => void>();
     const handle = answering(async (question) => {
@@ -41,7 +40,7 @@ describe.each<Release>(['this', 'former'])('a request to a node of %s release', 
       if (question === 'last') for (const open of gates.values()) open();
       return `answer to ${question}`;
     });
-    const links = linksTo(await answeringNode({ handle }, release));
+    const links = linksTo(await answeringNode({ handle }));
     const late = Array.from({ length: 300 }, (_, i) => ask(links, `late ${i}`));
     expect(await ask(links, 'quick')).toBe('answer to quick');
     expect(await ask(links, 'last')).toBe('answer to last');
@@ -53,7 +52,7 @@ describe.each<Release>(['this', 'former'])('a request to a node of %s release', 
       if (question !== 'coded') throw new Error('the secret is x');
       throw new StrongroomError('raft.not-leader', 'It does not lead', { details: { leader: 3 } });
     });
-    const links = linksTo(await answeringNode({ handle }, release));
+    const links = linksTo(await answeringNode({ handle }));
     expect(await failureOf(ask(links, 'coded'))).toMatchObject({
       code: 'raft.not-leader',
       message: 'It does not lead',
@@ -67,11 +66,11 @@ describe.each<Release>(['this', 'former'])('a request to a node of %s release', 
   it("has its sender's region if it names none", async () => {
     const handle = (request: VaultRequest) =>
       answering(async () => String(request.region))(request);
-    expect(await ask(linksTo(await answeringNode({ handle }, release)), 'where')).toBe('west');
+    expect(await ask(linksTo(await answeringNode({ handle })), 'where')).toBe('west');
   });
 
   it('may be for the node itself', async () => {
-    const links = linksTo(await answeringNode({ handlers: { report: () => report } }, release));
+    const links = linksTo(await answeringNode({ handlers: { report: () => report } }));
     const caller = new PeerCalls(links);
     expect(await caller.request(1, { kind: 'report' })).toEqual(report);
     const unknown = { kind: 'of-tomorrow' } as never;
@@ -86,7 +85,7 @@ describe.each<Release>(['this', 'former'])('a request to a node of %s release', 
       signal.addEventListener('abort', () => cancelled.resolve(signal.reason));
       return new Promise(() => undefined);
     });
-    const links = linksTo(await answeringNode({ handle }, release));
+    const links = linksTo(await answeringNode({ handle }));
     const giveUp = new AbortController();
     const answer = failureOf(ask(links, 'x', giveUp.signal));
     await arrived.promise;
@@ -102,7 +101,7 @@ describe.each<Release>(['this', 'former'])('a request to a node of %s release', 
       arrived.resolve();
       return new Promise(() => undefined);
     });
-    const port = portOf(await answeringNode({ handle }, release));
+    const port = portOf(await answeringNode({ handle }));
     await using proxy = await TcpProxy.listen({ port });
     const links = linksTo(`127.0.0.1:${proxy.port}`);
     const lost = failureOf(ask(links, 'write'));
@@ -118,7 +117,7 @@ describe.each<Release>(['this', 'former'])('a request to a node of %s release', 
     let handled = 0;
     let isMember = true;
     const handle = answering(async () => String(++handled));
-    const address = await answeringNode({ handle, isMember: () => isMember }, release);
+    const address = await answeringNode({ handle, isMember: () => isMember });
     // It claims to be another node than its certificate names.
     const liar = failureOf(ask(linksTo(address, {}, 3), 'x'));
     expect(await liar).toMatchObject({ code: 'replication.unreachable' });
@@ -156,13 +155,13 @@ describe("a node's report about a client", () => {
   const { signal } = new AbortController();
 
   /** The request that node 1 receives when node 2 forwards it. */
-  async function handedOn(keys: KeyProof | undefined, release: Release = 'this') {
+  async function handedOn(keys: KeyProof | undefined) {
     const heard = deferred<object>();
     const handle = (asked: object) => {
       heard.resolve(asked);
       return Promise.resolve({ payload: {} });
     };
-    const address = await answeringNode({ handle }, release);
+    const address = await answeringNode({ handle });
     await new PeerCalls(linksTo(address, { keys })).forward(1, {
       ...request,
       ...seen,
@@ -176,17 +175,15 @@ describe("a node's report about a client", () => {
     expect(await handedOn(unsealed())).toMatchObject({ ...request, ...seen });
   });
 
-  it('has the name that the client sends, except for nodes that would refuse it', async () => {
+  it('has the name that the client sends', async () => {
     expect(await handedOn(undefined)).toMatchObject({ consumer });
-    expect(await handedOn(unsealed(), 'former')).not.toHaveProperty('consumer');
   });
 
   it.each([
-    ['is sealed', undefined, 'this'],
-    ['has the keys of another cluster', unsealed(2), 'this'],
-    ['speaks as the first releases did', unsealed(), 'former'],
-  ] as const)('is not trusted when it %s', async (_, keys, release) => {
-    const asked = await handedOn(keys, release);
+    ['is sealed', undefined],
+    ['has the keys of another cluster', unsealed(2)],
+  ] as const)('is not trusted when it %s', async (_, keys) => {
+    const asked = await handedOn(keys);
     expect(asked).toMatchObject({ ...request, remoteAddress: 'node-2/192.0.2.1:5' });
     expect(asked).not.toHaveProperty('clientCertificates');
     expect(asked).not.toHaveProperty('wrapMs');
