@@ -473,6 +473,7 @@ const serverFloors = [
   'cluster/scrub',
   'members',
   'keys',
+  'migration',
   'regions',
   'backups',
   'salvage',

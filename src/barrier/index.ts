@@ -3,7 +3,6 @@ export { createBarrier } from './create-barrier.ts';
 export {
   addEpoch,
   addNamespaceKey,
-  addNamespaceKeys,
   addWrappingKey,
   dropEpoch,
   dropOlderWrappingKeys,

@@ -152,7 +152,14 @@ export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from 
 export { type OnBack, ReachabilityProbes } from './reachability-probes.ts';
 export { isReadFault, readAroundFaults } from './read-around-faults.ts';
 export { RecentCache } from './recent-cache.ts';
-export { isTooOld, RELEASES, requireRecentNode, tooOldReason, VERSION_HEADER } from './releases.ts';
+export {
+  FORMAT_MIN,
+  isTooOld,
+  RELEASES,
+  requireRecentNode,
+  tooOldReason,
+  VERSION_HEADER,
+} from './releases.ts';
 export { RequestPace } from './request-pace.ts';
 export { responseText } from './response-text.ts';
 export { safeForTerminal } from './safe-for-terminal.ts';

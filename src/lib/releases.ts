@@ -17,6 +17,9 @@ export const RELEASES = {
 /** The oldest release whose nodes work with this one. */
 const PREVIOUS_RELEASE = Object.keys(RELEASES).at(-2) ?? '';
 
+/** The data format of the previous release. The migration raises older data to it. */
+export const FORMAT_MIN: number = Object.values(RELEASES).at(-2) ?? 0;
+
 /** Whether a version such as `0.3.0+5d41402abc4b` is from before the previous release. False if it has no number. */
 export function isTooOld(version: string): boolean {
   return rankOf(version) < rankOf(PREVIOUS_RELEASE);

@@ -11,10 +11,10 @@ import { restartWith } from './restart-with.ts';
 
 const NEXT_FORMAT = DATA_FORMAT + 1;
 const present = programIn('.');
-const NEW_FEATURE = 'transit create firmware --type mldsa-44';
+const NEW_FEATURE = 'write kmip/config default_tls_client_ttl=1h';
 const FINISH = 'operator finish-upgrade --yes';
 
-/** A copy of this build with the next version and the next format, which ML-DSA keys need there. */
+/** A copy of this build with the next version and the next format, which the KMIP engine needs there. */
 async function nextRelease(): Promise<string> {
   const folder = temporaryFolder();
   const program = await otherBuild(folder);
@@ -22,7 +22,7 @@ async function nextRelease(): Promise<string> {
     const text = readFileSync(file, 'utf8');
     const changed = text
       .replace(/\bDATA_FORMAT=(?!=)/g, '$&1+')
-      .replace(/(?<=\bmldsa:\{format:)\d+/g, `${NEXT_FORMAT}`);
+      .replace(/(?<=\bkmip:\{format:)\d+/g, `${NEXT_FORMAT}`);
     if (changed !== text) writeFileSync(file, changed);
   }
   return program;
@@ -55,11 +55,11 @@ test('an upgraded cluster stores a new format only after the upgrade is finished
   {
     // A new cluster needs no step.
     await using fresh = await TestCluster.start({ voters: 1, program: next });
-    for (const line of ['secrets enable transit', NEW_FEATURE, `operator snapshot save ${newer}`])
+    for (const line of ['secrets enable kmip', NEW_FEATURE, `operator snapshot save ${newer}`])
       await operatorOf(fresh).ok(line);
   }
   const restoreNewer = `operator snapshot restore --yes --foreign ${newer}`;
-  await ok('secrets enable transit');
+  await ok('secrets enable kmip');
   expect(await ok(FINISH)).toContain('Nothing to finish');
   expect(await refused(restoreNewer)).toContain(`knows formats up to ${DATA_FORMAT}`);
 

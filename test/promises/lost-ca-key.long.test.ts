@@ -4,6 +4,7 @@ import { connect } from '../../src/client/index.ts';
 import { certificatesIn } from '../../src/server/cluster/certificates/trusted.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 import { buildRelease, programIn } from './build-release.ts';
+import { restartAllWith } from './restart-with.ts';
 
 const present = programIn('.');
 const place = { mount: 'secret', path: 'team/db' };
@@ -21,12 +22,7 @@ test('a cluster whose CA key the first release has lost gets a new CA, and admit
     const opened = log.split('\n').filter((line) => line.includes('The keyring is open'));
     return opened.filter((line) => line.includes('"epoch":3')).length > 1;
   }, 'the first epoch is dropped');
-  for (const node of cluster.nodes) {
-    await node.stop();
-    node.useProgram(present);
-    await node.start();
-    await cluster.untilSettled();
-  }
+  await restartAllWith(cluster, present);
   expect((await client.call('seal.status', {})).caKey).toBe('lost');
   const asked = { kind: 'replica', region: 'local', ttlMs: 600_000 };
   const { joinToken: token } = await client.call('cluster.createJoinToken', asked);

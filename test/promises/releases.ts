@@ -11,6 +11,9 @@ export const releases = JSON.parse(readFileSync(RELEASE_LIST, 'utf8')) as readon
 /** Programs that follow this release's manual must keep working. */
 export const lastRelease = releases.at(-1) ?? '';
 
+/** The last release whose policies and roles get a mark in the migration. */
+export const RELEASE_020 = '0b370333e';
+
 /** The path of a file that was recorded from a release. Such files never change. */
 export function recordedFile(release: string, name: string): string {
   return join('test/promises/releases', release, name);

@@ -3,31 +3,32 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type * as clientModule from '../../src/client/index.ts';
 import { connect } from '../../src/client/index.ts';
+import { FORMAT_MIN } from '../../src/lib/index.ts';
 import type { NodeConfigInput } from '../../src/server/config/index.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
-import { untilKeyRecords } from '../harness/key-records.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { buildRelease, programIn } from './build-release.ts';
 import { factsFrom, metricFacts, nodeBreaks } from './interfaces/index.ts';
 import { Load } from './load.ts';
 import { expectOldPrograms } from './old-programs/index.ts';
-import { importFrom, lastRelease, releases } from './releases.ts';
-import { restartWith } from './restart-with.ts';
+import { importFrom, lastRelease, RELEASE_020 } from './releases.ts';
+import { restartAllWith } from './restart-with.ts';
 
 const present = programIn('.');
-/** The last release with the keys of namespaces in its keyring. */
-const BEFORE_KEY_RECORDS = '7405ab97';
-/** The last release with an older data format, so that an upgrade from it has something to finish. */
-const BEFORE_THIS_FORMAT = '322c15bc7';
-/** The releases that a cluster can go back to: 0.2.0 and all later ones. */
-const ROLLBACKS = releases.slice(releases.indexOf('0b370333e'));
 
-/** Starts a cluster of a release, with a load from its client and this one. */
-async function startRelease(release: string, config: Partial<NodeConfigInput> = {}) {
-  const root = await buildRelease(release);
+/** Starts a cluster of the last release, with a load from its client and this one. */
+async function startLastRelease(foundedBy: string, config: Partial<NodeConfigInput> = {}) {
+  const root = await buildRelease(lastRelease);
   const program = programIn(root);
-  const cluster = await TestCluster.start({ voters: 3, replicas: ['west'], program, config });
+  const first = programIn(await buildRelease(foundedBy));
+  const cluster = await TestCluster.start({
+    voters: 3,
+    replicas: ['west'],
+    program: first,
+    config,
+  });
+  if (first !== program) await restartAllWith(cluster, program);
   const old = await importFrom<typeof clientModule>(root, 'dist/client/index.js');
   const ca = await readFile(cluster.caFile, 'utf8');
   // A request fails if it takes longer, and a busy machine may need that long for a new leader.
@@ -39,16 +40,15 @@ async function startRelease(release: string, config: Partial<NodeConfigInput> = 
   return { cluster, program, client, load: new Load(clients), tenants };
 }
 
-type Running = Awaited<ReturnType<typeof startRelease>>;
+type Running = Awaited<ReturnType<typeof startLastRelease>>;
 
-/** Restarts the nodes in the order of the manual: read replicas first, the leader last. */
+/** Restarts the nodes in the order of the manual: a follower, the read replica, the other follower, the leader. */
 async function moveTo(running: Running, program: string): Promise<void> {
   const { cluster, client, load } = running;
   const members = async () => (await client.call('cluster.status', {})).members;
   const leader = (await members()).find(({ role }) => role === 'leader');
-  const order = cluster.nodes
-    .toReversed()
-    .toSorted((a, b) => Number(a.name === leader?.name) - Number(b.name === leader?.name));
+  const [first, ...rest] = cluster.nodes.filter(({ name }) => name !== leader?.name);
+  const order = [first ?? [], rest.toReversed(), cluster.node(Number(leader?.node))].flat();
   for (const node of order) {
     // The load has its full speed while the node stops, and again as soon as it serves.
     await node.stop();
@@ -61,7 +61,7 @@ async function moveTo(running: Running, program: string): Promise<void> {
   expect((await members()).map(({ version }) => version)).not.toContain(leader?.version);
 }
 
-/** An old node could not read the tenants of a mixed cluster if their keys had left the keyring too early. */
+/** Every node of a mixed cluster must be able to read the keys of all tenants. */
 async function addTenant({ cluster, client, tenants }: Running): Promise<void> {
   const path = `tenant-${tenants.length}`;
   await client.call('namespace.create', { path });
@@ -93,14 +93,8 @@ async function expectUpdate(running: Running): Promise<void> {
     .toEqual([]);
 }
 
-test.each(releases.filter((release) => !ROLLBACKS.includes(release)))(
-  'a cluster of release %s is updated node by node under load, without a failed request or a lost write',
-  async (release) => expectUpdate(await startRelease(release)),
-);
-
-/** Updates a cluster, has its new leader rotate keys and restore a snapshot, and goes back. */
-async function expectUpdateAndRollback(release: string) {
-  const running = await startRelease(release, { backups: { to: temporaryFolder() } });
+test('a cluster of the last release goes up and down under load, and loses nothing that a new leader did', async () => {
+  const running = await startLastRelease(lastRelease, { backups: { to: temporaryFolder() } });
   const { cluster, client, load, program } = running;
   const operator = async (...args: readonly string[]) => {
     const { status, err } = await strongroom(cluster, ['operator', ...args]);
@@ -123,32 +117,22 @@ async function expectUpdateAndRollback(release: string) {
     await operator('rotate', 'keyring');
     await moveTo(running, program);
   });
-  // Without the load, because 0b370333e verifies a backup only with processor time that is left over.
   await operator('backup');
   await expectAllWrites(running);
   await expect(client.kv.get('undone')).rejects.toMatchObject({ code: 'kv.not-found' });
-  return { running, operator };
-}
+}, 1_200_000);
 
-test.each(ROLLBACKS.filter((release) => release !== BEFORE_THIS_FORMAT))(
-  'a cluster of release %s goes up and down under load, and loses nothing that a new leader did',
-  async (release) => {
-    await expectUpdateAndRollback(release);
-  },
-  1_200_000,
-);
-
-test('a cluster of the previous data format goes up, down and up again under load, and finishes its upgrade', async () => {
-  const { running, operator } = await expectUpdateAndRollback(BEFORE_THIS_FORMAT);
-  const { client, load } = running;
+test('a cluster of the last release with data of 0.2.0 is migrated under load, and goes back', async () => {
+  const running = await startLastRelease(RELEASE_020);
+  const { client, load, program } = running;
   await load.during(async () => {
+    await addTenant(running);
     await moveTo(running, present);
-    await operator('finish-upgrade', '--yes');
+    expect(await client.call('seal.status', {})).toMatchObject({ dataFormat: FORMAT_MIN });
+    await moveTo(running, program);
   });
   await expectAllWrites(running);
-  await expect(client.kv.get('undone')).rejects.toMatchObject({ code: 'kv.not-found' });
-  // It has three updates, where the others have one.
-}, 1_800_000);
+}, 1_200_000);
 
 test('programs that still have the client of the last release work with this node', async () => {
   const root = await buildRelease(lastRelease);
@@ -157,70 +141,8 @@ test('programs that still have the client of the last release work with this nod
   await expectOldPrograms(root, cluster);
 });
 
-// "Going back to a release before 0.2.0" in docs/reference/earlier-releases.md.
-test('an upgrade that stops at its first node is rolled back by replacing that node', async () => {
-  const program = programIn(await buildRelease(BEFORE_KEY_RECORDS));
-  await using cluster = await TestCluster.start({ voters: 3, program });
-  await using client = await cluster.client();
-  const status = () => client.call('cluster.status', {});
-  const [before] = (await status()).members;
-  const follower = (await status()).members.find(({ role }) => role === 'follower');
-  const upgraded = cluster.node(Number(follower?.node));
-  await restartWith(cluster, upgraded, present);
-  await client.kv.put('meanwhile', { count: 1 }, { address: upgraded.ready.apiAddress });
-
-  await upgraded.stop();
-  upgraded.useProgram(program);
-  await cluster.replace(upgraded);
-  await cluster.untilSettled();
-
-  const { members } = await status();
-  expect(members.map(({ version }) => version)).toEqual(Array(3).fill(before?.version));
-  const { data } = await client.kv.get('meanwhile', { address: upgraded.ready.apiAddress });
-  expect(data).toEqual({ count: 1 });
-});
-
 /** Includes the labels of metrics about peers and read replicas, which a single node doesn't have. */
 async function metricsOf({ nodes }: TestCluster) {
   const all = await Promise.all(nodes.map(({ ready }) => metricFacts(ready.metricsAddress ?? '')));
   return factsFrom(all.flat());
 }
-
-test('a new leader leaves namespace keys in the keyring until the last old node is updated, which then cannot go back', async () => {
-  const program = programIn(await buildRelease(BEFORE_KEY_RECORDS));
-  await using cluster = await TestCluster.start({ voters: 1, replicas: ['west'], program });
-  await using client = await cluster.client();
-  const [voter, replica] = [cluster.node(1), cluster.node(2)];
-  const readAtReplica = (namespace: string) =>
-    client.call(
-      'policy.get',
-      { name: 'default' },
-      { namespace, address: replica.ready.apiAddress },
-    );
-  await restartWith(cluster, voter, present);
-  await client.call('namespace.create', { path: 'mixed' });
-  await readAtReplica('mixed');
-
-  await restartWith(cluster, replica, present);
-  await untilKeyRecords(cluster, client);
-  await client.call('namespace.create', { path: 'updated' });
-  await Promise.all(['mixed', 'updated'].map(readAtReplica));
-  await expect(restartWith(cluster, replica, program)).rejects.toThrow('format 4');
-});
-
-test('the first release does not start on the data of a cluster with seal-wrapped mounts, which is unharmed', async () => {
-  const program = programIn(await buildRelease('e124c21'));
-  await using cluster = await TestCluster.start({ voters: 1 });
-  const client = await cluster.client();
-  await client.call('namespace.mount', { path: 'bank', type: 'kv', sealWrap: true });
-  await client.kv.put('db', { a: 1 }, { mount: 'bank' });
-  const [node] = cluster.nodes;
-  await node?.stop();
-  node?.useProgram(program);
-  await expect(node?.start()).rejects.toThrow('dataFormat');
-  node?.useProgram(present);
-  await node?.start();
-  await expect
-    .poll(() => client.kv.get('db', { mount: 'bank' }).catch(() => undefined))
-    .toMatchObject({ data: { a: 1 } });
-});

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { FEATURES } from '../../src/vault/index.ts';
+import { FORMAT_MIN } from '../../src/lib/index.ts';
 import { softHsmInstalled } from '../harness/softhsm.ts';
 import { withoutExceptions } from './exceptions.ts';
 import { inProcess } from './in-process.ts';
@@ -94,7 +94,7 @@ describe.each(releases)('what a node of release %s stored', (release) => {
       const note = join(node.folder, 'data/format.json');
       await expect
         .poll(async () => (JSON.parse(await readFile(note, 'utf8')) as { version: number }).version)
-        .toBeGreaterThanOrEqual(FEATURES.keyRecords.format);
+        .toBeGreaterThanOrEqual(FORMAT_MIN);
       await node.must(command('operator rotate root'));
       await node.process.stop('SIGKILL');
       await node.start();

@@ -140,7 +140,7 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
     await expectStopAtLimit({ sh, leftovers });
   }, 2_400_000);
 
-  test('an npm installation of 7405ab97 is upgraded node by node, with its data and its configuration', async () => {
+  test('an npm installation of 7405ab97 is stopped and upgraded, with its data and its configuration', async () => {
     const old = await buildRelease('7405ab97');
     const { all, first, others, carried } = await machines(3, { '/opt/old': npmInstallation(old) });
     const sample = readFileSync(join(old, 'deploy/systemd/node.yaml'), 'utf8');
@@ -171,8 +171,7 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
       await sh(`${AS_OPERATOR} strongroom -a ${first.host} operator members join-token --out /etc/strongroom/join-token
         install -m 644 /carried/ca.pem /etc/strongroom; chown strongroom /etc/strongroom/join-token
         systemctl enable --now strongroom`);
-    const versions = ['0.1.0', '0.1.0', '0.1.0'];
-    await untilVoters(first, versions);
+    await untilVoters(first, ['0.1.0', '0.1.0', '0.1.0']);
 
     const write = (path: string) =>
       first.sh(`${AS_OPERATOR} strongroom kv put secret/${path} from=${path}`);
@@ -181,15 +180,13 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
         readFileSync('docs/guides/operations/upgrade.md', 'utf8'),
       )?.[1] ?? '';
     await write('before');
-    for (const { host, sh } of all.toReversed()) {
+    for (const { sh } of all) await sh('systemctl stop strongroom');
+    for (const { sh } of all)
       await sh(
         steps.replaceAll('sudo ', '').replace('apt install ./', 'apt-get install -y /release/'),
       );
-      versions.splice(0, 1);
-      versions.push(VERSION);
-      await untilVoters(first, versions);
-      await write(host);
-    }
+    await untilVoters(first, [VERSION, VERSION, VERSION]);
+    for (const host of HOSTS) await write(host);
     for (const { sh, host } of all) {
       expect(await sh('readlink /proc/$(systemctl show --value -p MainPID strongroom)/exe')).toBe(
         '/usr/bin/strongroom\n',

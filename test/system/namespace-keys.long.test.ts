@@ -6,7 +6,6 @@ import { searchSnapshot, takeSecretsBack } from '../../src/server/index.ts';
 import { FEATURES } from '../../src/vault/index.ts';
 import { insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
-import { untilKeyRecords } from '../harness/key-records.ts';
 
 async function addTenant(client: StrongroomClient, namespace: string): Promise<void> {
   await client.call('namespace.create', { path: namespace });
@@ -32,18 +31,11 @@ async function expectEverywhere(
 test('tenants outlast rotations, a killed leader, a lost disk and a restore, on voters and a read replica', async () => {
   await using cluster = await TestCluster.start({ voters: 3, replicas: ['west'] });
   const client = await cluster.client();
-  // While a node is unreachable, its release is unknown, so the first keys go into the keyring.
-  const replica = cluster.node(4);
-  await replica.stop();
   await addTenant(client, 'early');
   const snapshot = join(cluster.folder, 'early.snapshot');
   expect(await strongroom(cluster, ['operator', 'snapshot', 'save', snapshot])).toMatchObject({
     status: 0,
   });
-  await replica.start();
-  await cluster.untilSettled();
-
-  await untilKeyRecords(cluster, client);
   for (const name of ['kept', 'deleted']) await addTenant(client, name);
   await expectEverywhere(cluster, client, { present: ['early', 'kept', 'deleted'], absent: [] });
   await client.call('namespace.delete', { path: 'deleted' });

@@ -1,6 +1,5 @@
 import { createHash, type Hash, randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { systemKey } from '../../barrier/index.ts';
 import {
   ANY_CODE,
   type Cancellation,
@@ -9,15 +8,18 @@ import {
   StrongroomError,
 } from '../../lib/index.ts';
 import type { OpenedBackup, Opening, RestoreSources } from '../../plugins/features/index.ts';
-import { ALLOWED_FORMAT_RECORD, EarlierReleases, pluginError } from '../../vault/index.ts';
+import { EarlierReleases, pluginError } from '../../vault/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import { requireRestorable } from '../cluster/upgrades/formats-in-use.ts';
+import { Closers } from '../machine/process/closers.ts';
+import { isOf020 } from '../migration/data-of-0.2.0.ts';
 import { namesOf } from './backup-name.ts';
 import { readBackup } from './incremental/read-backup.ts';
+import { stageCopy } from './replaced/keep-state.ts';
 import type { ReplacedStates } from './replaced/replaced-states.ts';
 import type { ForeignSeals } from './snapshots/foreign-seal.ts';
 import { unarchived } from './snapshots/snapshot-archive.ts';
-import { readerOf, stageSnapshot } from './snapshots/staged-state.ts';
+import { migrated, readerOf, stageSnapshot, stageState } from './snapshots/staged-state.ts';
 import { openBackupStorage, storageConfigOf } from './storage/open-backup-storage.ts';
 import { backupsAmong } from './stored-backups.ts';
 
@@ -25,6 +27,15 @@ type Parts = Needs<'records' | 'space'> & {
   readonly foreignSeals: ForeignSeals;
   readonly replaced: ReplacedStates;
 };
+
+type Opened = Omit<OpenedBackup, typeof Symbol.asyncDispose>;
+
+interface OpenRequest {
+  readonly opening: Opening;
+  /** Gets everything that is opened. */
+  readonly closers: Closers;
+  readonly signal: Cancellation;
+}
 
 const STATE = 'state-';
 
@@ -44,17 +55,34 @@ export function restoreSources(parts: Parts): RestoreSources {
       return { sources: sources.reverse().sort((a, b) => b.takenAtMs - a.takenAtMs), warnings };
     },
     async open(source, opening, signal) {
-      if (typeof source !== 'string') return await openFile(parts, source, opening);
-      // The caller's text only selects from a listing, so it never becomes a path or an address.
-      const all = source.startsWith(STATE) ? keptStates(parts) : await storedBackups(parts, signal);
-      const found = all.find(({ name }) => name === source);
-      if (found !== undefined) return await found.open(opening);
-      throw pluginError(
-        'restore.not-found',
-        'Cannot find this backup or replaced state: "strongroom restore sources" lists them',
-      );
+      const closers = new Closers(parts.log);
+      try {
+        const opened = await openSource(parts, source, { opening, closers, signal });
+        return { ...opened, [Symbol.asyncDispose]: () => closers.closeAll() };
+      } catch (error) {
+        await closers.closeAll();
+        throw error;
+      }
     },
   };
+}
+
+async function openSource(
+  parts: Parts,
+  source: string | AsyncIterable<Uint8Array>,
+  request: OpenRequest,
+): Promise<Opened> {
+  if (typeof source !== 'string') return await openFile(parts, source, request);
+  // The caller's text only selects from a listing, so it never becomes a path or an address.
+  const all = source.startsWith(STATE)
+    ? keptStates(parts)
+    : await storedBackups(parts, request.signal);
+  const found = all.find(({ name }) => name === source);
+  if (found !== undefined) return await found.open(request);
+  throw pluginError(
+    'restore.not-found',
+    'Cannot find this backup or replaced state: "strongroom restore sources" lists them',
+  );
 }
 
 async function storedBackups(parts: Parts, signal: Cancellation) {
@@ -68,7 +96,7 @@ async function storedBackups(parts: Parts, signal: Cancellation) {
       kind: 'backup',
       takenAtMs,
       isVerified: state === 'proved',
-      open: (opening: Opening) => openFile(parts, readBackup(storage, name, signal), opening),
+      open: (request: OpenRequest) => openFile(parts, readBackup(storage, name, signal), request),
     }));
 }
 
@@ -79,78 +107,76 @@ function keptStates(parts: Parts) {
     kind: 'state',
     isVerified: false,
     takenAtMs: replacedAtMs,
-    open: () => openState(parts, id),
+    open: (request: OpenRequest) => openState(parts, id, request),
   }));
 }
 
-/** Opens a replaced state in place. */
-async function openState({ replaced, identity }: Parts, id: string): Promise<OpenedBackup> {
+/** Opens a replaced state in place, or a copy of it if it has to be migrated. */
+async function openState(
+  parts: Parts,
+  id: string,
+  { closers, signal }: OpenRequest,
+): Promise<Opened> {
+  const { replaced, identity } = parts;
   const state = replaced.require(id);
-  const opened = await replaced.open(state);
-  const view = opened.store.view();
+  const opened = closers.own('keys', await replaced.open(state));
+  let { store } = opened;
+  if (isOf020((name) => readerOf(opened.store)(name) !== undefined)) {
+    requireSpace(parts.space.roomBytes - state.bytes);
+    const staged = await stageState(stageOf(parts), async (empty) => {
+      await stageCopy(replaced.copyOf(state), empty, () => true);
+      await migrated(empty, () => replaced.open(state), signal);
+    });
+    ({ store } = closers.own('copy', staged));
+  }
+  const view = closers.own('view', store.view());
   return {
     view,
     barrier: opened.barrier,
-    earlierReleases: new EarlierReleases(opened.store),
+    earlierReleases: new EarlierReleases(store),
     identity: { replacedState: id },
     clusterId: identity.clusterId,
     takenAtMs: state.replacedAtMs,
     warnings: [],
     requireKept: () => void replaced.require(id),
-    [Symbol.asyncDispose]() {
-      view[Symbol.dispose]();
-      opened[Symbol.dispose]();
-      return Promise.resolve();
-    },
   };
+}
+
+function stageOf({ config, clock }: Parts) {
+  return { directory: join(config.dataDir, 'partial-restores', randomUUID()), clock };
 }
 
 /** Stages, authenticates and unseals a snapshot. */
 async function openFile(
   parts: Parts,
   file: AsyncIterable<Uint8Array>,
-  opening: Opening,
-): Promise<OpenedBackup> {
-  const { config, identity, clock, records, space, foreignSeals } = parts;
+  { opening, closers, signal }: OpenRequest,
+): Promise<Opened> {
+  const { identity, records, space, foreignSeals } = parts;
   const digest = createHash('sha256');
   const staged = await stageSnapshot(whileSpace(unarchived(hashed(file, digest)), space), {
-    directory: join(config.dataDir, 'partial-restores', randomUUID()),
-    clock,
+    ...stageOf(parts),
     clusterId: identity.clusterId,
     foreign: opening.foreign,
     authenticate: (header, store) => foreignSeals.authenticate(header, store, opening),
   });
   const { store, header, warnings } = staged;
-  const view = store.view();
-  let keys: Disposable | undefined;
-  const dispose = async () => {
-    keys?.[Symbol.dispose]();
-    view[Symbol.dispose]();
-    await staged[Symbol.asyncDispose]();
+  closers.own('copy', staged);
+  const read = readerOf(store);
+  requireRestorable(read, (name) => records.get(name)?.value);
+  const open = () => foreignSeals.open({ clusterId: header.clusterId, header, read }, opening);
+  await migrated(store, open, signal);
+  const { barrier } = closers.own('keys', await open());
+  const view = closers.own('view', store.view());
+  return {
+    ...header,
+    view,
+    barrier,
+    earlierReleases: new EarlierReleases(store),
+    // Staging has read the file to its end.
+    identity: { sha256: digest.copy().digest('hex') },
+    warnings,
   };
-  try {
-    requireRestorable(
-      view.get(systemKey(ALLOWED_FORMAT_RECORD)),
-      records.get(ALLOWED_FORMAT_RECORD),
-    );
-    const snapshot = { clusterId: header.clusterId, header, read: readerOf(store) };
-    const opened = await foreignSeals.open(snapshot, opening);
-    keys = opened;
-    const earlierReleases = new EarlierReleases(store);
-    return {
-      ...header,
-      view,
-      barrier: opened.barrier,
-      earlierReleases,
-      // Staging has read the file to its end.
-      identity: { sha256: digest.copy().digest('hex') },
-      warnings,
-      [Symbol.asyncDispose]: dispose,
-    };
-  } catch (error) {
-    await dispose();
-    throw error;
-  }
 }
 
 async function* hashed(chunks: AsyncIterable<Uint8Array>, digest: Hash) {
@@ -168,11 +194,15 @@ async function* whileSpace(
   let leftBytes = space.roomBytes;
   for await (const chunk of chunks) {
     leftBytes = Math.min(leftBytes, space.roomBytes) - chunk.length;
-    if (leftBytes < 0)
-      throw new StrongroomError(
-        'store.disk-full',
-        "Cannot restore: the backup does not fit on the leader's disk. Nothing was changed; enlarge the volume",
-      );
+    requireSpace(leftBytes);
     yield chunk;
   }
+}
+
+function requireSpace(leftBytes: number): void {
+  if (leftBytes >= 0) return;
+  throw new StrongroomError(
+    'store.disk-full',
+    "Cannot restore: the backup does not fit on the leader's disk. Nothing was changed; enlarge the volume",
+  );
 }

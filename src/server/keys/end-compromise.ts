@@ -20,16 +20,10 @@ import {
   invalidRequest,
   invariant,
   KeyedMutex,
-  StrongroomError,
   utf8Text,
 } from '../../lib/index.ts';
 import type { Seal } from '../../seal/index.ts';
-import {
-  allows,
-  COMPROMISE_RECORD,
-  type Compromise,
-  type SealControls,
-} from '../../vault/index.ts';
+import { COMPROMISE_RECORD, type Compromise, type SealControls } from '../../vault/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import { readAuthority } from '../cluster/records/authority.ts';
 import {
@@ -37,7 +31,6 @@ import {
   RESTORED_RECORD,
   RESTORING_RECORD,
 } from '../cluster/records/system-records.ts';
-import { allowedFormat } from '../cluster/upgrades/formats-in-use.ts';
 import { type CaRotation, requirePreviousCaMs } from '../members/ca-rotation/ca-rotation.ts';
 import { joinTokenRecord, TOKENS_MAX } from '../members/joining/join-tokens.ts';
 import { COMPROMISE_RECORDS, ENDED_RECORD, readCompromise } from './compromise-records.ts';
@@ -80,11 +73,6 @@ export class CompromiseEnd {
   starts(request: EndRequest, dualControl: DualControl): boolean {
     const { records } = this.#parts;
     if ((readCompromise(records)?.epoch ?? 0) !== request.previous) return false;
-    if (!allows(allowedFormat(records), 'authenticationKey'))
-      throw new StrongroomError(
-        'cluster.change-refused',
-        'Cannot end a compromise: the key of batch tokens cannot be replaced before the upgrade is finished. Run "strongroom operator finish-upgrade" first',
-      );
     requirePreviousCaMs(request.keepFormerMs);
     this.#sharesFor(request, dualControl);
     return true;

@@ -6,7 +6,6 @@ import { caKeyWatch } from './ca-key-watch.ts';
 import type { CompromiseEnd } from './end-compromise.ts';
 import { EpochSweep } from './epoch-sweep.ts';
 import { rotateAfterBreakGlass } from './rotate-root.ts';
-import { upgradeKeyring } from './upgrade-keyring.ts';
 
 const SWEEP_MS = 2_000;
 const NOTICES_LOOK_MS = 1_000;
@@ -35,8 +34,6 @@ export function keyJobs(parts: Parts): readonly Job[] {
     { name: 'rewrap', everyMs: SWEEP_MS, run: (signal) => sweep.run(signal) },
     { name: 'ca-key-watch', everyMs: CA_KEY_LOOK_MS, run: caKeyWatch(parts, keyring) },
     onLeader('end-compromise', SWEEP_MS, (signal) => parts.compromise.advance(signal)),
-    // Continues a `finish-upgrade` that was interrupted.
-    onLeader('keyring-format', SWEEP_MS, () => upgradeKeyring(parts)),
     // Signs the notices for written-off nodes, once the CA's key can be used.
     onLeader('end-notices', NOTICES_LOOK_MS, async (signal) => {
       const barrier = keyring.barrier();

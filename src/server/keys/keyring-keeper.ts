@@ -41,7 +41,7 @@ import { opens } from '../cluster/records/ca-key.ts';
 import { RESTORED_RECORD, type SystemRecords } from '../cluster/records/system-records.ts';
 import { readCompromise, safeEpoch, safeEpochNote } from './compromise-records.ts';
 import { epochNote } from './epoch-times.ts';
-import { NamespaceKeys, type NamespaceKeysDeps } from './namespace-keys.ts';
+import { NamespaceKeys } from './namespace-keys.ts';
 import { sealedRecords } from './sealed-records.ts';
 
 const CONFLICTS_MAX = 20;
@@ -104,7 +104,6 @@ export class KeyringKeeper implements Disposable {
     /** The random source for keys, which last longer than other random values. Default: `random`. */
     readonly keyRandom?: Random;
     readonly sealWrapKey?: SealWrapKey;
-    readonly prepareKeyRecords?: NamespaceKeysDeps['prepareFormat'];
     readonly log: Logger;
   }) {
     this.#records = options.records;
@@ -119,8 +118,6 @@ export class KeyringKeeper implements Disposable {
       read: () => this.#read().keyring,
       seal: (keyring) => this.#seal(this.#requireRoot(), keyring),
       exclusively: (task) => this.exclusively(task),
-      prepareFormat: options.prepareKeyRecords,
-      clock: this.#clock,
       keyRandom: this.#keyRandom,
       log: this.#log,
     });

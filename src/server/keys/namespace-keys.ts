@@ -5,9 +5,8 @@
  * writes one small record however many there are. Only the root namespace's key is in the keyring itself, because the
  * cluster's own records need it while a restore replaces all others.
  *
- * Older releases know only keys in the keyring. So new keys go there until every node runs a release that knows key
- * records. The next creation or deletion then moves them out, 500 in an entry. The barrier looks in both places, so an
- * interrupted migration harms nothing, and the next change on any leader continues it.
+ * The keyring of an earlier release may still contain keys, also after a restore. The migration moves them out, 500 in an
+ * entry, and so does the next creation or deletion. The barrier looks in both places, so an interrupted move harms nothing.
  *
  * Deleted records survive in backups and in files that are not compacted yet. A rotation of the root key has to cut
  * the link to those, and must not let the old root key open later namespaces. So before it, all keys move under a new
@@ -21,26 +20,21 @@
  *   is written under an older wrapping key, and no deleted one is written again. A wrapping key is dropped only by the
  *   process that has rewritten every record since the keyring last changed. A new root key is stored only if the
  *   keyring is still the one that was sealed under it (`seal/changes.ts`).
- * - a wrong clock, because time only decides when the nodes are asked for their releases again.
+ * - a wrong clock, because no time is used.
  */
 
 import {
-  addNamespaceKeys,
   addWrappingKey,
   dropOlderWrappingKeys,
   type Keyring,
   moveKeysToRecords,
   NAMESPACE_KEY_RECORDS,
-  NAMESPACES_MAX,
   namespaceKeyRecord,
   newNamespaceKeyRecord,
-  removeNamespaceKey,
   rewrapNamespaceKeyRecord,
   type Uuid,
 } from '../../barrier/index.ts';
 import {
-  type Cancellation,
-  type Clock,
   equalBytes,
   fromHex,
   hasCode,
@@ -51,15 +45,13 @@ import {
 import { taskGeneration } from '../../lib/jobs/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Revision } from '../../store/index.ts';
-import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../vault/index.ts';
+import { FEATURES, KEYRING_RECORD, ROOT_NAMESPACE } from '../../vault/index.ts';
 import type { SystemRecords } from '../cluster/records/system-records.ts';
 
 const CONFLICTS_MAX = 20;
 const WRITE_MS = 30_000;
 /** The number of keys that one entry creates, moves or rewraps. */
 const KEYS_AN_ENTRY = 500;
-/** After a refusal, the nodes are not asked for this many times as long as it took, because one may be unreachable. */
-const ASKING_PAUSE_FACTOR = 10;
 const ABSENT = 0 as Revision;
 const ROOT_UUID = hex(ROOT_NAMESPACE);
 
@@ -72,12 +64,6 @@ export interface NamespaceKeysDeps {
   /** Encrypts a keyring under the present root key. */
   readonly seal: (keyring: Keyring) => Uint8Array;
   readonly exclusively: <T>(task: () => Promise<T>) => Promise<T>;
-  /**
-   * Records that the cluster uses key records. Without it, keys stay in the keyring.
-   * @throws StrongroomError `cluster.change-refused` while a node may run an older release.
-   */
-  readonly prepareFormat: ((signal: Cancellation) => Promise<void>) | undefined;
-  readonly clock: Clock;
   readonly keyRandom: Random;
   readonly log: Logger;
 }
@@ -89,7 +75,6 @@ export class NamespaceKeys {
   #waiting:
     | { readonly namespaces: Uuid[]; readonly generation: number; readonly written: Promise<void> }
     | undefined;
-  #asksAgainAtMs = 0;
 
   constructor(deps: NamespaceKeysDeps) {
     this.#deps = deps;
@@ -112,12 +97,8 @@ export class NamespaceKeys {
   /** Destroys a namespace's key, which makes everything in it unreadable. */
   destroy(namespace: Uuid): Promise<void> {
     return this.#deps.exclusively(async () => {
-      await this.#migrate(0);
-      await this.#change((keyring) =>
-        keyring.hasNamespace(namespace)
-          ? this.#replacedBy(removeNamespaceKey(keyring, namespace))
-          : new Map([[namespaceKeyRecord(namespace), undefined]]),
-      );
+      await this.moveOutOfKeyring();
+      await this.#change(() => new Map([[namespaceKeyRecord(namespace), undefined]]));
     });
   }
 
@@ -165,11 +146,8 @@ export class NamespaceKeys {
     await Promise.resolve();
     await exclusively(async () => {
       if (this.#waiting?.namespaces === namespaces) this.#waiting = undefined;
-      await this.#migrate(namespaces.length);
+      await this.moveOutOfKeyring();
       await this.#change((keyring) => {
-        if (!keyring.hasKeyRecords) {
-          return this.#replacedBy(addNamespaceKeys(keyring, namespaces, keyRandom));
-        }
         return new Map(
           namespaces
             .filter((one) => !keyring.hasNamespace(one))
@@ -183,36 +161,16 @@ export class NamespaceKeys {
     });
   }
 
-  /** Moves the keys out of the keyring, if all nodes can read them then. @param adding how many keys are to be added. */
-  async #migrate(adding: number): Promise<void> {
-    const { keyRandom, log } = this.#deps;
+  /** Moves all keys but the root namespace's into records. Call it inside `exclusively`. */
+  async moveOutOfKeyring(): Promise<void> {
     const isDone = (keyring: Keyring) => keyring.hasKeyRecords && movable(keyring).length === 0;
-    if (this.#inspect(isDone) || !(await this.#mayMigrate(adding))) return;
     while (!this.#inspect(isDone)) {
       await this.#change((keyring) => {
         const some = movable(keyring).slice(0, KEYS_AN_ENTRY).map(fromHex);
-        const moved = moveKeysToRecords(keyring, some, keyRandom);
-        return new Map([...moved.records, ...this.#replacedBy(moved.keyring)]);
+        const moved = moveKeysToRecords(keyring, some, this.#deps.keyRandom);
+        const inUse = [FEATURES.keyRecords.record, Uint8Array.of(1)] as const;
+        return new Map([inUse, ...moved.records, ...this.#replacedBy(moved.keyring)]);
       });
-    }
-    log.info({}, 'The keys of namespaces are now stored in records of their own');
-  }
-
-  async #mayMigrate(adding: number): Promise<boolean> {
-    const { prepareFormat, clock, log } = this.#deps;
-    if (prepareFormat === undefined) return false;
-    const isFull = this.#inspect(({ namespaces }) => namespaces.length + adding > NAMESPACES_MAX);
-    const askedAtMs = clock.monotonicMs();
-    if (askedAtMs < this.#asksAgainAtMs && !isFull) return false;
-    try {
-      await prepareFormat(AbortSignal.timeout(WRITE_MS));
-      return true;
-    } catch (error) {
-      if (!hasCode(error, 'cluster.change-refused')) throw error;
-      const nowMs = clock.monotonicMs();
-      this.#asksAgainAtMs = nowMs + ASKING_PAUSE_FACTOR * (nowMs - askedAtMs);
-      log.info({ reason: error.message }, 'The keys of namespaces stay in the keyring for now');
-      return false;
     }
   }
 

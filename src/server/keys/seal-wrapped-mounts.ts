@@ -11,28 +11,11 @@ import type { Revision, View } from '../../store/index.ts';
 import { DAMAGED, unlessDamaged } from '../../vault/index.ts';
 import type { ClusterParts } from '../cluster/needs.ts';
 import { RESTORING_RECORD } from '../cluster/records/system-records.ts';
-import { type FormatDeps, requireAllNodesKnow } from '../cluster/upgrades/formats-in-use.ts';
+import type { FormatDeps } from '../cluster/upgrades/formats-in-use.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 
 const CATCH_UP_MS = 15_000;
 const PAGE = { limit: 256, bytesMax: 1024 * 1024 };
-
-/**
- * On the leader: prepares the key for seal-wrapped mounts. Once the first such mount exists, a release that does not
- * support them can neither join nor start again. So every node has to run one that does.
- *
- * @throws StrongroomError `cluster.change-refused`, and the errors of `Seal.prepareSealWrap`
- */
-export async function prepareSealWrap(
-  deps: FormatDeps & {
-    readonly seal: Pick<Seal, 'prepareSealWrap'>;
-    readonly keyring: Pick<KeyringKeeper, 'epochs'>;
-  },
-  signal: Cancellation,
-): Promise<void> {
-  await requireAllNodesKnow(deps, 'sealWrap', signal);
-  await deps.seal.prepareSealWrap(deps.keyring.epochs.at(-1) ?? 0);
-}
 
 /**
  * On the leader: checks that the seal-wrap key of an epoch is not just closed on this node, or for the moment.

@@ -9,6 +9,7 @@ import { clockFault } from '../cluster/clock/clock-fault.ts';
 import { auditFailure, noSpaceReason, SEAL_WRAP_CLOSED } from '../cluster/leadership/fitness.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
+import { AWAITS_MIGRATION } from '../migration/data-of-0.2.0.ts';
 
 const LOOK_MS = 500;
 
@@ -66,6 +67,7 @@ export class NodeHealth implements Disposable {
     try {
       if (this.#deps.gate.barrier() === undefined) return 'it is sealed';
     } catch (error) {
+      if (hasCode(error, 'seal.sealed')) return AWAITS_MIGRATION;
       if (!hasCode(error, 'cluster.restoring')) throw error;
       return RESTORING_REFUSAL;
     }

@@ -9,6 +9,7 @@ import type { Needs } from '../cluster/needs.ts';
 import type { LastContacts } from '../cluster/peers/last-contacts.ts';
 import type { NodeReport } from '../cluster/peers/peer-request.ts';
 import { STOPPING } from '../members/stop-turn.ts';
+import type { Migration } from '../migration/migration.ts';
 import type { OutageRestarts } from '../regions/outage-restarts.ts';
 import type { NodeHealth } from './node-health.ts';
 
@@ -27,6 +28,7 @@ interface ReportParts {
   readonly vault: Pick<RunningVault, 'serves' | 'outageLeftMs'> | undefined;
   /** Whether a worker may still have the root key, which the main process has dropped. */
   readonly isSealing: boolean;
+  readonly migration: Pick<Migration, 'isInCharge' | 'obstacle'> | undefined;
   readonly stopPhase: NodeReport['details']['stopPhase'];
 }
 
@@ -37,7 +39,7 @@ export function reportOf(
   >,
   deps: ReportParts,
 ): NodeReport {
-  const { seal, regionalPins, health, vault, isSealing, stopPhase } = deps;
+  const { seal, regionalPins, health, vault, isSealing, stopPhase, migration } = deps;
   const { participation, identity, version, sourceDateMs, clock } = parts;
   const position = participation.position();
   const { space } = parts;
@@ -46,6 +48,7 @@ export function reportOf(
   const reason =
     health.fault() ||
     position.reason ||
+    migration?.obstacle() ||
     (lack === undefined ? '' : noSpaceReason(lack)) ||
     (stopPhase === undefined ? '' : STOPPING);
   const status = seal.status();
@@ -74,6 +77,7 @@ export function reportOf(
       isGlassBroken: status.isGlassBroken,
       ...(stopPhase === undefined ? {} : { stopPhase }),
       dataFormat: DATA_FORMAT,
+      isMigrating: migration?.isInCharge(),
       ...(sourceDateMs === undefined ? {} : { sourceDateMs }),
       isSealWrapClosed: seal.sealWrapState() === 'closed',
       logTerm: log?.lastTerm ?? parts.store.applied().term,

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { hasCode, type Payload, StrongroomError, unreachable } from '../../lib/index.ts';
 import type { Seal } from '../../seal/index.ts';
+import type { Vault } from '../../vault/index.ts';
 import { HeadKeeper } from '../audit/heads/head-keeper.ts';
 import { BackupTurns } from '../backups/backup-turns.ts';
 import { testify } from '../cluster/integrity/witnesses.ts';
@@ -62,7 +63,7 @@ export function openExchange(foundation: Foundation, deps: ExchangeDeps): Exchan
   const handlers = { report: deps.report, work: workOf(foundation, deps) };
   handleNodes(foundation.peers.port, {
     self: participation.self,
-    vault: () => foundation.late.vault.get(),
+    vault: () => afterMigration(foundation),
     handlers,
     members: foundation.members,
     keys: foundation.keys,
@@ -189,6 +190,16 @@ function workOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers['work'
       default:
         return unreachable(request);
     }
+  };
+}
+
+/** The vault for forwarded requests. They wait while this node migrates, because their clients have no other leader. */
+function afterMigration({ late }: Foundation): Pick<Vault, 'handle'> {
+  const vault = late.vault.get();
+  const migration = late.migration.ifSet();
+  if (migration?.isInCharge() !== true) return vault;
+  return {
+    handle: (request) => migration.untilOver(request.signal).then(() => vault.handle(request)),
   };
 }
 

@@ -6,6 +6,7 @@ import {
   ReachabilityProbes,
   StrongroomError,
 } from '../../lib/index.ts';
+import { quietLogger } from '../../lib/telemetry/index.ts';
 import { LAST_COPY_ADVICE, type NodeId } from '../../raft/index.ts';
 import type { Store } from '../../store/index.ts';
 import { RestoreFence } from '../backups/restore/restore-fence.ts';
@@ -29,12 +30,14 @@ import type { Needs, OwnPeerPort } from '../cluster/needs.ts';
 import { KeyProof } from '../cluster/peers/key-proof.ts';
 import { peerChannelCredentials } from '../cluster/peers/peer-credentials.ts';
 import { PeerGate } from '../cluster/peers/peer-gate.ts';
+import { PeerLinks } from '../cluster/peers/peer-links.ts';
 import { PeerPort } from '../cluster/peers/peer-port.ts';
 import { AUTHORITY_RECORD } from '../cluster/records/authority.ts';
 import { readContacts } from '../cluster/records/contacts.ts';
 import type { Identity } from '../cluster/records/identity.ts';
 import { MEMBER_RECORDS, Members } from '../cluster/records/members.ts';
 import { SystemRecords } from '../cluster/records/system-records.ts';
+import { OldPeers } from '../cluster/upgrades/old-peers.ts';
 import { guardedByDualControl } from '../keys/dual-control/guard.ts';
 import { SpaceWatch } from '../machine/data-directory/space-watch.ts';
 import { portGate } from '../machine/process/port-gate.ts';
@@ -77,6 +80,8 @@ export async function openFoundation(
   const members = new Members(records, contacts, config.peer.routes, { log, metrics });
   await closers.own('members', members).reload();
   const state = { ...platform, store, records, members, peers, end };
+  const oldPeers = closers.own('old peers', late.oldPeers.set(openOldPeers(state)));
+  await oldPeers.requireNoneRunning(signal);
   const integrity = closers.own('integrity', watchIntegrity(state));
   const space = closers.own('space', watchSpace(platform, store));
   const probes = closers.own('probes', new ReachabilityProbes({ clock, lookup: sharedLookup }));
@@ -85,7 +90,7 @@ export async function openFoundation(
   const file = closers.own('recovery notice', new NoticeFile(dataDir, log));
   const recoveries = new KnownRecoveries({ identity, store, records, members, trusted, file, log });
   await recoveries.resume();
-  const parts = { ...state, recoveries, keys, probes, ...consensusAccess(state) };
+  const parts = { ...state, recoveries, keys, probes, ...consensusAccess(state, oldPeers) };
   const notices = new NoticeExchange(parts);
   const options = { ...parts, notices, openWitnesses: witnessesOf(state, integrity) };
   const rebuilding =
@@ -107,16 +112,35 @@ export async function openFoundation(
 }
 
 /** How a voter or replica reaches the others, and what guards its leadership and its proposals. */
-function consensusAccess({ peers, members, identity, clock }: Needs<'peers' | 'members'>) {
+function consensusAccess(
+  { peers, members, identity, clock }: Needs<'peers' | 'members'>,
+  oldPeers: OldPeers,
+) {
   const { clusterId } = identity;
   return {
     peerServices: peers.port,
     credentials: (node: number) => peerChannelCredentials(peers.tls(), { clusterId, node }),
-    addressOf: (node: number) => members.peerAddressOf(node),
+    addressOf: (node: number) =>
+      oldPeers.isCleared(node) ? members.peerAddressOf(node) : undefined,
+    isCleared: (node: number) => oldPeers.isCleared(node),
     beforeLeading: () => clock.whenCompared(),
     openFence: (deps: RestoreFenceDeps) =>
       new RestoreFence({ ...deps, propose: guardedByDualControl(deps.store, deps.propose) }),
   };
+}
+
+/** It has connections of its own, because it is needed before Raft starts. Only Raft checks the incarnation. */
+function openOldPeers(parts: Needs<'peers' | 'members'>): OldPeers {
+  const { peers, members, identity, clock } = parts;
+  const { clusterId } = identity;
+  const links = new PeerLinks({
+    self: { clusterId, node: identity.node as NodeId, incarnation: 1 },
+    credentials: (node) => peerChannelCredentials(peers.tls(), { clusterId, node }),
+    addressOf: (node) => members.peerAddressOf(node),
+    clock,
+    log: quietLogger,
+  });
+  return new OldPeers({ ...parts, node: identity.node, links });
 }
 
 function witnessesOf(
@@ -200,11 +224,15 @@ function watchSpace({ config, clock, log, metrics }: Platform, store: Store): Sp
 }
 
 function openPeerPort(platform: Platform, records: SystemRecords): OwnPeerPort {
-  const { clock, closers } = platform;
+  const { clock, closers, late } = platform;
   let tls = platform.tls;
   let complete = () => {};
   const started = deferred<void>();
-  const members = new PeerGate(records, () => tls.caPem);
+  const members = new PeerGate(
+    records,
+    () => tls.caPem,
+    (node) => late.oldPeers.get().refusalOf(node),
+  );
   const unwatch = records.onChange(MEMBER_RECORDS, () => members.recheck());
   closers.add('peer gate', unwatch);
   // Connections with a certificate of a leaked CA get no time to finish.

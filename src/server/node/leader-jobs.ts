@@ -14,6 +14,7 @@ import {
 import { RESTORING_RECORD } from '../cluster/records/system-records.ts';
 import { knownVersions } from '../cluster/upgrades/known-versions.ts';
 import { STOPPING } from '../members/stop-turn.ts';
+import { Migration } from '../migration/migration.ts';
 import type { Service } from './service.ts';
 
 const FIT_LEADER_MS = 500;
@@ -23,14 +24,10 @@ const RESPONSE_MS = 5_000;
 
 /** On a voter: hands leadership to a node that can serve. */
 export function fitLeader(service: Service, raft: RaftNode): BackgroundJob {
-  const { seal, sinks, clock, log, metrics } = service;
+  const { clock, log, metrics, late } = service;
   const check = leadOnlyFit({
     raft,
-    // Kubernetes no longer updates the files of a pod that stops, so only another leader learns who is still wanted.
-    unfitness: () =>
-      service.stopTurn.phase === undefined
-        ? unfitness(seal, sinks, service.space.lack, clockFault(clock))
-        : { because: STOPPING, graceMs: 0 },
+    unfitness: () => unfitnessOf(service) ?? late.migration.get().unfitness(),
     reports: async (signal) => (await service.reports(signal)).values(),
     preferred: () => preferredNodes(service),
     clock,
@@ -43,6 +40,24 @@ export function fitLeader(service: Service, raft: RaftNode): BackgroundJob {
     async run(signal) {
       await check(signal);
     },
+  });
+}
+
+function unfitnessOf({ stopTurn, seal, sinks, space, clock }: Service) {
+  // Kubernetes no longer updates the files of a pod that stops, so only another leader learns who is still wanted.
+  if (stopTurn.phase !== undefined) return { because: STOPPING, graceMs: 0 };
+  return unfitness(seal, sinks, space.lack, clockFault(clock));
+}
+
+/** Migrates the data of earlier releases on the leader, and makes a voter the leader for that. */
+export function openMigration(service: Service): Migration {
+  const { participation, integrity, exchange } = service;
+  return new Migration({
+    ...service,
+    commit: (transaction, signal) => participation.commit(transaction, signal),
+    whenChecked: (signal) => integrity.checks.whenChecked(signal),
+    isFit: () => unfitnessOf(service) === undefined,
+    query: (node) => exchange.calls.report(node, AbortSignal.timeout(RESPONSE_MS)),
   });
 }
 

@@ -6,12 +6,11 @@ import { restoreSources } from '../backups/restore-sources.ts';
 import type { ControlKey } from '../cluster/lost-majority/control-key.ts';
 import { forgetCaKey, readCaKey } from '../cluster/records/ca-key.ts';
 import { onEveryNode, scrubCluster } from '../cluster/scrub/on-every-node.ts';
-import { allowOwnFormat, prepareFormat } from '../cluster/upgrades/formats-in-use.ts';
+import { prepareFormat } from '../cluster/upgrades/formats-in-use.ts';
 import { DualControl, ROOT_BY_SHARES } from '../keys/dual-control/dual-control.ts';
 import { Rekey } from '../keys/rekey/rekey.ts';
 import { RootAttempt } from '../keys/rekey/root-attempt.ts';
-import { prepareSealWrap, requireSealWrapLost } from '../keys/seal-wrapped-mounts.ts';
-import { upgradeKeyring } from '../keys/upgrade-keyring.ts';
+import { requireSealWrapLost } from '../keys/seal-wrapped-mounts.ts';
 import { openLocalReads } from '../regions/local-reads.ts';
 import { clusterAccessOf } from '../serving/forwarding/cluster-access.ts';
 import { otherNodes } from '../serving/forwarding/other-nodes.ts';
@@ -78,7 +77,7 @@ function openAccess(core: Core): ClusterAccess {
     ...openLocalReads(core, { calls, keyring, vault: () => late.vault.ifSet() }, closers),
     whenChecked: (signal) => core.integrity.checks.whenChecked(signal),
     prepareConsistency: (signal) => prepareFormat(core, 'consistency', signal),
-    prepareSealWrap: (signal) => prepareSealWrap(core, signal),
+    prepareSealWrap: () => core.seal.prepareSealWrap(keyring.epochs.at(-1) ?? 0),
     requireSealWrapLost: (epoch, signal) => requireSealWrapLost(core, epoch, signal),
   });
 }
@@ -140,7 +139,6 @@ export function clusterControlsDeps(core: Core): ClusterControlsDeps {
     verify: async ({ signal }, { progressOnly }) => ({
       nodes: await onEveryNode(core, { kind: 'verify', start: !progressOnly }, signal),
     }),
-    upgradeKeyring: () => upgradeKeyring(core),
     self: core.identity,
     peerAddress: core.addresses.peer,
     raft: core.participation.raft,
@@ -176,8 +174,6 @@ async function bootstrap(core: Core, beforeToken: () => Promise<void>) {
   const { dataDir, join } = core.config;
   const caKey = await readCaKey(dataDir);
   if (caKey !== undefined) {
-    // No node can have joined before the CA's key is stored.
-    await allowOwnFormat(core.records);
     await core.issuer.storeCaKey(caKey);
     // The founder's certificate already has these hosts. They are recorded for its next one.
     if (join !== undefined && join.hosts.length > 0)

@@ -63,7 +63,7 @@ function openStatus(
   sinks: readonly FileSink[],
   contacts: LastContacts,
 ) {
-  const { records, closers, late } = foundation;
+  const { closers, late } = foundation;
   const vault = () => late.vault.ifSet();
   const isBootstrapped = () => vault()?.isBootstrapped() === true;
   const health = new NodeHealth(foundation, { ...keys, sinks, isBootstrapped, vault });
@@ -76,10 +76,10 @@ function openStatus(
       vault: vault(),
       isSealing: isSealing(),
       stopPhase: stopTurn.phase,
+      migration: late.migration.ifSet(),
     });
   const reports = (signal: Cancellation, timeoutMs?: number) =>
     collectReports(foundation, report, contacts, signal, timeoutMs);
   const stopTurn = new StopTurn(foundation, reports);
-  late.formats.set({ records, reports });
   return { health, isBootstrapped, report, reports, stopTurn };
 }

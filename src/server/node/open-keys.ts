@@ -9,7 +9,6 @@ import { ForeignSeals } from '../backups/snapshots/foreign-seal.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { LastContacts } from '../cluster/peers/last-contacts.ts';
 import { removed } from '../cluster/records/members.ts';
-import { prepareFormat } from '../cluster/upgrades/formats-in-use.ts';
 import { askVoters } from '../keys/ask-voters.ts';
 import { Hsms } from '../keys/hsms.ts';
 import { noteKeyTimes } from '../keys/key-times.ts';
@@ -79,7 +78,6 @@ function openGate({ records, identity, random, log, late }: Foundation, keyRando
     random,
     keyRandom,
     sealWrapKey: (epoch) => late.seal.get().sealWrapKey(epoch),
-    prepareKeyRecords: (signal) => prepareFormat(late.formats.get(), 'keyRecords', signal),
     log,
   });
 }

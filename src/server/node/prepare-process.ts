@@ -18,7 +18,7 @@ import { ClusterClock } from '../cluster/clock/cluster-clock.ts';
 import { readNotedTime } from '../cluster/clock/noted-time.ts';
 import type { Participation } from '../cluster/consensus/participation.ts';
 import type { Exchange } from '../cluster/peers/peer-exchange.ts';
-import type { prepareFormat } from '../cluster/upgrades/formats-in-use.ts';
+import type { OldPeers } from '../cluster/upgrades/old-peers.ts';
 import type { LiveConfig } from '../config/index.ts';
 import type { Root } from '../keys/keyring-keeper.ts';
 import { type AskPin, tokenAddresses } from '../keys/slots.ts';
@@ -31,6 +31,7 @@ import { limitNodeOptions } from '../machine/process/node-options.ts';
 import type { PortGates } from '../machine/process/port-gate.ts';
 import { requireNativeCode } from '../machine/process/require-native-code.ts';
 import type { MembershipKeeper } from '../members/membership-keeper.ts';
+import type { Migration } from '../migration/migration.ts';
 import type { NodeHealth } from '../monitoring/node-health.ts';
 import { Tracing } from '../monitoring/tracing.ts';
 import type { KmipStates } from '../serving/ports/kmip.ts';
@@ -108,7 +109,8 @@ function lateParts() {
     onShares: new Late<(root: Root) => Promise<void>>('renewal of an expired certificate'),
     health: new Late<NodeHealth>('health check'),
     exchange: new Late<Exchange>('connection to other nodes'),
-    formats: new Late<Parameters<typeof prepareFormat>[0]>('reports of other nodes'),
+    oldPeers: new Late<OldPeers>('check of other nodes'),
+    migration: new Late<Migration>('migration'),
     apiFacts: new Late<ApiServerOptions['facts']>('API'),
     workers: new Late<Workers>('workers'),
     vault: new Late<RunningVault>('vault'),

@@ -29,7 +29,13 @@ import { removeMember, takeVote } from '../serving/operations/cluster-controls.t
 import { countLag, reportDeliveries } from '../serving/usage-reports/delivery-reports.ts';
 import { noticeCuts, reportLogins } from '../serving/usage-reports/login-reports.ts';
 import { gatherRuleUses } from '../serving/usage-reports/rule-uses.ts';
-import { digestRounds, fitLeader, newestLeads, preferredLeads } from './leader-jobs.ts';
+import {
+  digestRounds,
+  fitLeader,
+  newestLeads,
+  openMigration,
+  preferredLeads,
+} from './leader-jobs.ts';
 import { clusterControlsDeps } from './open-controls.ts';
 import type { Service } from './service.ts';
 import { watchVoterSpace } from './voter-space-watch.ts';
@@ -39,6 +45,7 @@ export async function startBackgroundJobs(service: Service): Promise<void> {
   const { participation, keyring, vault, deliveries, features, backend, engines } = service;
   const own = (job: Disposable | AsyncDisposable) => service.closers.own('duties', job);
   service.closers.own('room watch', watchVoterSpace(service, service.exchange.calls));
+  own(service.late.migration.set(openMigration(service)));
   const { raft } = participation;
   if (raft !== undefined) {
     own(keepMembership(service, raft));

@@ -5,6 +5,7 @@ import { MANUAL_RECORD } from '../../seal/index.ts';
 import { AuditKey } from '../audit/audit-key.ts';
 import { RESTORED_RECORD, RESTORING_RECORD } from '../cluster/records/system-records.ts';
 import { KeyringKeeper } from '../keys/keyring-keeper.ts';
+import { AWAITS_MIGRATION, isOf020, ORIGIN_RECORDS } from '../migration/data-of-0.2.0.ts';
 
 /**
  * Decides whether a process may read the vault's state, and holds the keys for it. The main process and each worker
@@ -17,6 +18,7 @@ export class Gate implements Disposable {
   #isSealedByHand: boolean;
   #isRestoring: boolean;
   #isRestoreReading = false;
+  #awaitsMigration: boolean;
 
   constructor(options: ConstructorParameters<typeof KeyringKeeper>[0]) {
     const { records } = options;
@@ -24,6 +26,7 @@ export class Gate implements Disposable {
     this.keyring = new KeyringKeeper(options);
     this.#isSealedByHand = has(MANUAL_RECORD);
     this.#isRestoring = has(RESTORING_RECORD);
+    this.#awaitsMigration = isOf020(has);
     let restoredAt = records.get(RESTORED_RECORD)?.revision;
     this.#stops = [
       this.keyring.onBarrier((barrier) => this.auditKey.use(barrier)),
@@ -33,6 +36,14 @@ export class Gate implements Disposable {
       records.onChange(MANUAL_RECORD, () => {
         this.#isSealedByHand = has(MANUAL_RECORD);
       }),
+      ...ORIGIN_RECORDS.map((name) =>
+        records.onChange(name, () => {
+          const wasClosed = this.awaitsMigration;
+          this.#awaitsMigration = isOf020(has);
+          // Caches and jobs start again with a new barrier. The end of a restore brings one anyway.
+          if (wasClosed !== this.awaitsMigration && !this.#isRestoring) this.keyring.renew();
+        }),
+      ),
       records.onChange(RESTORING_RECORD, (names) => {
         const before = { isRestoring: this.#isRestoring, restoredAt };
         this.#isRestoring = has(RESTORING_RECORD);
@@ -44,17 +55,26 @@ export class Gate implements Disposable {
     ];
   }
 
-  /** The barrier; undefined while sealed. @throws StrongroomError `cluster.restoring` */
+  /** Whether this process is unsealed, but stays closed until the state is migrated. */
+  get awaitsMigration(): boolean {
+    return this.#awaitsMigration && this.keyring.barrier() !== undefined;
+  }
+
+  /** The barrier; undefined while sealed. @throws StrongroomError `cluster.restoring`; `seal.sealed` before the migration */
   barrier(): Barrier | undefined {
     // A worker may apply the order to seal before the main process has taken its key back.
     const barrier = this.#isSealedByHand ? undefined : this.keyring.barrier();
     // A sealed node says that first, because only an unsealed one can finish a restore that was cut short.
-    if (barrier !== undefined && this.#isRestoring && !this.#isRestoreReading) {
+    if (barrier === undefined || this.#isRestoreReading) return barrier;
+    if (this.#isRestoring) {
       throw new StrongroomError(
         'cluster.restoring',
         'Cannot serve: a snapshot is being restored, or a restore was interrupted and must be run again (docs/guides/problems/gone-or-wrong.md)',
       );
     }
+    // The clients of all releases try another node after this code.
+    if (this.#awaitsMigration)
+      throw new StrongroomError('seal.sealed', `Cannot serve on this node: ${AWAITS_MIGRATION}`);
     return barrier;
   }
 

@@ -242,6 +242,7 @@ function isClosed(backend: { barrier(): unknown }, { access, run }: Operation): 
   try {
     return backend.barrier() === undefined;
   } catch (error) {
+    if (hasCode(error, 'seal.sealed')) return true;
     // An interrupted restore can be repeated only with a leader, so the recovery of a lost majority must not wait for it.
     // Neither must the status, which reports it.
     const isForOutage =

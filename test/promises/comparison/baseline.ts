@@ -1,6 +1,6 @@
 /**
  * Compares two builds on generated input. A release stores random policies, roles and settings, and its node is copied. One
- * copy stays with the release. The other one is upgraded, stores more, and goes back. Both get the same requests.
+ * copy stays with the release. The other one is upgraded, stores more, and goes back if that is possible. Both get the same requests.
  */
 import { execFileSync } from 'node:child_process';
 import type { RunOne } from '../in-process.ts';
@@ -77,18 +77,23 @@ export async function baselineOf(release: Build, seed: number, size: number): Pr
       ...labelled('back, new', fresh),
     ],
   ];
-  return { start, rounds, answers: await play({ start, rounds }, release, release) };
+  return { start, rounds, answers: await play({ start, rounds }, [release, release]) };
 }
 
-/** @returns a line for each difference, as in `upgraded, old AppRole [...] | POST auth/t7/login {...} | status was 400, is 200`. */
+/**
+ * @param builds the one for the upgrade, and the one to go back to, if any.
+ * @returns a line for each difference, as in `upgraded, old AppRole [...] | POST auth/t7/login {...} | status was 400, is 200`.
+ */
 export async function compare(
   baseline: Baseline,
-  release: Build,
-  later: Build,
+  builds: readonly Build[],
 ): Promise<readonly string[]> {
-  const answers = await play(baseline, release, later);
+  const answers = await play(baseline, builds);
   const lines: string[] = [];
-  for (const [sequence, { label, steps }] of baseline.rounds.flat().entries())
+  for (const [sequence, { label, steps }] of baseline.rounds
+    .slice(0, builds.length)
+    .flat()
+    .entries())
     for (const [at, step] of steps.entries()) {
       const expected = baseline.answers[sequence]?.[at] as Answer;
       const actual = answers[sequence]?.[at] as Answer;
@@ -112,12 +117,11 @@ function labelled(when: string, trials: readonly Trial[]): readonly Sequence[] {
 
 async function play(
   { start, rounds }: Omit<Baseline, 'answers'>,
-  release: Build,
-  later: Build,
+  builds: readonly Build[],
 ): Promise<Baseline['answers']> {
   const answers: (readonly Answer[])[] = [];
   let copy = start;
-  for (const [round, build] of [later, release].entries()) {
+  for (const [round, build] of builds.entries()) {
     await using node = await RecordedNode.prepare({ ...build, ...copy, hsm: 'seal' });
     await node.start();
     await node.untilUnsealed();

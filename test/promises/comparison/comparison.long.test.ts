@@ -8,7 +8,7 @@ import { softHsmInstalled } from '../../harness/softhsm.ts';
 import { buildInputs, buildRelease } from '../build-release.ts';
 import { withoutExceptions } from '../exceptions.ts';
 import { commandLineOf, inProcess } from '../in-process.ts';
-import { releases } from '../releases.ts';
+import { lastRelease, releases } from '../releases.ts';
 import { type Baseline, type Build, baselineOf, compare } from './baseline.ts';
 
 const SIZE = 4;
@@ -42,7 +42,7 @@ async function differencesFrom(
   // A baseline that has recorded a timeout must not fail later runs, too.
   onTestFailed(() => discardCached(cached));
   const baseline = deserialize(readFileSync(join(cached, 'baseline'))) as Baseline;
-  return await compare(baseline, release, later);
+  return await compare(baseline, commit === lastRelease ? [later, release] : [later]);
 }
 
 describe.runIf(softHsmInstalled)('random policies, roles, settings and commands', () => {

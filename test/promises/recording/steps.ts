@@ -38,6 +38,8 @@ export interface Exchange {
 /** The ways in which programs reach a node. */
 export interface Ways {
   readonly address: string;
+  /** For HTTP requests. Default: `http`. */
+  readonly scheme?: 'https';
   readonly runOne: RunOne;
   readonly client: StrongroomClient;
 }
@@ -89,7 +91,7 @@ async function send(step: Step, kept: ReadonlyMap<string, string>, ways: Ways): 
   if ('http' in step) {
     const [method = '', path = ''] = fill(step.http).split(' ');
     const [, wrapTtl] = /#wrap=(\w+)/.exec(path) ?? [];
-    const answer = await fetch(`http://${ways.address}/v1/${path}`, {
+    const answer = await fetch(`${ways.scheme ?? 'http'}://${ways.address}/v1/${path}`, {
       method,
       redirect: 'manual',
       headers: {

@@ -1,6 +1,12 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { loadSodium, systemKey } from '../../../src/barrier/index.ts';
-import { SecretBytes, SystemRandom, utf8Bytes, utf8Text } from '../../../src/lib/index.ts';
+import {
+  FORMAT_MIN,
+  SecretBytes,
+  SystemRandom,
+  utf8Bytes,
+  utf8Text,
+} from '../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../src/raft/index.ts';
 import {
@@ -117,6 +123,7 @@ it('the CA signs after any number of rotations, though their epochs are gone', a
     peerAddress: '127.0.0.1:2',
     metricsAddress: '',
     version: '1',
+    dataFormat: FORMAT_MIN,
     region: '',
     kind: 'voter',
   });

@@ -112,8 +112,7 @@ it('a rotated root does not make the keyring invalid, but an unknown root does',
   ]);
 });
 
-// Each change writes the whole keyring, and all running writes have to start again.
-it('namespaces that are created at the same time get their keys in one change of the keyring', async () => {
+it('namespaces that are created at the same time get their keys in one entry', async () => {
   const [random, log] = [new SystemRandom(), quietLogger];
   await using store = await emptyStore();
   const records = await openRecords(store);
@@ -123,6 +122,7 @@ it('namespaces that are created at the same time get their keys in one change of
   const first = new Map([[KEYRING_RECORD, keeper.firstKeyring(root, ROOT_NAMESPACE)]]);
   await records.write(first, new Map(), new AbortController().signal);
   keeper.open(root);
+  await keeper.namespaceKeys.moveOutOfKeyring();
   const before = store.revision;
   const namespaces = Array.from({ length: 40 }, () => random.bytes(16));
   await Promise.all(namespaces.map((one) => keeper.namespaceKeys.create(one)));

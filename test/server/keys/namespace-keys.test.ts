@@ -6,13 +6,13 @@ import {
   NAMESPACES_MAX,
   namespaceKeyRecord,
   openKeyring,
+  sealKeyring,
   systemKey,
   type Uuid,
 } from '../../../src/barrier/index.ts';
+import { addNamespaceKeys } from '../../../src/barrier/keyring.ts';
 import { hasCode, hex, SeededRandom, StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
-import type { NodeReport } from '../../../src/server/cluster/peers/peer-request.ts';
 import { RESTORING_RECORD } from '../../../src/server/cluster/records/system-records.ts';
-import { requireReadsAll } from '../../../src/server/cluster/upgrades/formats-in-use.ts';
 import { contextOf, type KeyringKeeper } from '../../../src/server/keys/keyring-keeper.ts';
 import { rotateRoot } from '../../../src/server/keys/rotate-root.ts';
 import { encodeTransaction, type Transaction } from '../../../src/store/index.ts';
@@ -42,6 +42,10 @@ function rethrowUnlessInterrupted(error: unknown): void {
 async function addTenant(keyring: KeyringKeeper): Promise<Tenant> {
   const uuid = random.bytes(16);
   await keyring.namespaceKeys.create(uuid);
+  return tenantIn(keyring, uuid);
+}
+
+function tenantIn(keyring: KeyringKeeper, uuid: Uuid): Tenant {
   return { uuid, secret: required(keyring.barrier()).sealValue(placeIn(uuid), utf8Bytes('a')) };
 }
 
@@ -57,33 +61,29 @@ const failures = (barrier: Barrier | undefined, tenants: readonly Tenant[]) => [
   ),
 ];
 
-/** A cluster with one more node, which has an older release until `update`. */
-async function startMixed() {
-  let report = { version: '0.1.0', details: { dataFormat: 3 } };
-  const started = await startKeeper(async () => new Map([[2, report as unknown as NodeReport]]));
+async function start() {
+  const started = await startKeeper();
   const { records, keyring } = started;
-  return {
-    ...started,
-    update: () => {
-      report = { version: '0.2.0', details: { dataFormat: FEATURES.keyRecords.format } };
-    },
-    /** Decrypts the stored keyring. */
-    stored: () => {
-      const root = required(keyring.root);
-      const blob = required(records.get(KEYRING_RECORD)).value;
-      return openKeyring(root.key, blob, contextOf(CLUSTER_ID, root));
-    },
+  /** Decrypts the stored keyring. */
+  const stored = () => {
+    const root = required(keyring.root);
+    const blob = required(records.get(KEYRING_RECORD)).value;
+    return openKeyring(root.key, blob, contextOf(CLUSTER_ID, root));
   };
-}
-
-async function startUpdated() {
-  const started = await startMixed();
-  started.update();
-  return started;
+  /** Adds tenants like an earlier release, with their keys in the keyring. */
+  const addOldTenants = async (length: number): Promise<Tenant[]> => {
+    const root = required(keyring.root);
+    const uuids = Array.from({ length }, () => random.bytes(16));
+    const changed = addNamespaceKeys(stored(), uuids, random);
+    const blob = sealKeyring(root.key, changed, contextOf(CLUSTER_ID, root), random);
+    await records.update(new Map([[KEYRING_RECORD, blob]]), signal);
+    return uuids.map((uuid) => tenantIn(keyring, uuid));
+  };
+  return { ...started, stored, addOldTenants };
 }
 
 it('creating or deleting a namespace writes one small entry, however many there are', async () => {
-  const { keyring, raft, apply } = await startUpdated();
+  const { keyring, raft, apply } = await start();
   const entries = async () => {
     const bytes: number[] = [];
     raft.commit = async (transaction) => {
@@ -103,22 +103,16 @@ it('creating or deleting a namespace writes one small entry, however many there 
 });
 
 it('a key that is created again stays the same', async () => {
-  const { keyring, anotherKeyring } = await startUpdated();
+  const { keyring, anotherKeyring } = await start();
   const tenant = await addTenant(keyring);
   await keyring.namespaceKeys.create(tenant.uuid);
   expect(failures(anotherKeyring().barrier(), [tenant])).toEqual(['none']);
 });
 
-it('keys stay in the keyring while a node has an older release, and then leave it in bounded entries', async () => {
-  const { keyring, records, raft, apply, update, stored, anotherKeyring } = await startMixed();
+it('the keys of an earlier release leave the keyring in bounded entries', async () => {
+  const { keyring, records, raft, apply, addOldTenants, stored, anotherKeyring } = await start();
   const follower = anotherKeyring();
-  const tenants = await addTenants(keyring, NAMESPACES_MAX - 1);
-  await expect(addTenant(keyring)).rejects.toMatchObject({ code: 'barrier.keyring-full' });
-  expect(stored().hasKeyRecords).toBe(false);
-  expect(await records.list(NAMESPACE_KEY_RECORDS, 1)).toEqual([]);
-  expect(codeOf(() => requireReadsAll(records, 3))).toBe('none');
-
-  update();
+  const tenants = await addOldTenants(NAMESPACES_MAX - 1);
   raft.commit = async (transaction) => {
     expect(encodeTransaction(transaction).length).toBeLessThan(300_000);
     return apply(transaction);
@@ -126,16 +120,14 @@ it('keys stay in the keyring while a node has an older release, and then leave i
   tenants.push(await addTenant(keyring));
   expect(stored().namespaces).toHaveLength(1);
   expect(failures(follower.barrier(), tenants)).toEqual(['none']);
-  expect(codeOf(() => requireReadsAll(records, 3))).toBe('cluster.join-refused');
+  expect(records.get(FEATURES.keyRecords.record)).toBeDefined();
 });
 
-// The entries are the record of the format, and two steps of the migration.
-it.each([0, 1, 2].flatMap((entry) => [[entry, false] as const, [entry, true] as const]))(
+it.each([0, 1].flatMap((entry) => [[entry, false] as const, [entry, true] as const]))(
   'a migration whose leader dies at entry %i (committed: %s) loses no key, and the next leader finishes it',
   async (entry, isCommitted) => {
-    const { keyring, apply, update, stored, anotherKeyring } = await startMixed();
-    const tenants = await addTenants(keyring, 700);
-    update();
+    const { keyring, apply, addOldTenants, stored, anotherKeyring } = await start();
+    const tenants = await addOldTenants(700);
     let count = 0;
     const dying = anotherKeyring(async (transaction) => {
       if (count++ < entry) return apply(transaction);
@@ -159,12 +151,11 @@ it.each([0, 1, 2].flatMap((entry) => [[entry, false] as const, [entry, true] as 
 it.each([1, 2, 3, 4, 5, 6])(
   'leaders whose entries are late, lost or unanswered neither lose a key nor bring one back (seed %i)',
   async (seed) => {
-    const { keyring, apply, update, anotherKeyring } = await startMixed();
+    const { apply, addOldTenants, anotherKeyring } = await start();
     const chance = new SeededRandom(seed);
     const below = (limit: number) => (chance.bytes(1)[0] ?? 0) % limit;
-    const live = await addTenants(keyring, 520);
+    const live = await addOldTenants(520);
     const deleted: Tenant[] = [];
-    update();
     const late: Transaction[] = [];
     const commit = async (transaction: Transaction) => {
       for (let turns = below(40); turns > 0; turns--) await Promise.resolve();
@@ -197,7 +188,7 @@ it.each([1, 2, 3, 4, 5, 6])(
 );
 
 it('every process loses a deleted key in the entry that deletes it', async () => {
-  const { keyring, anotherKeyring } = await startUpdated();
+  const { keyring, anotherKeyring } = await start();
   const [deleted, kept] = [await addTenant(keyring), await addTenant(keyring)];
   const other = anotherKeyring();
   expect(failures(other.barrier(), [deleted, kept])).toEqual(['none']);
@@ -209,7 +200,7 @@ it('every process loses a deleted key in the entry that deletes it', async () =>
 });
 
 it('after a rotation, the new root opens no leftover of a deleted key, and the old root no later key', async () => {
-  const { keyring, seal, records, raft, apply, stored } = await startUpdated();
+  const { keyring, seal, records, raft, apply, stored } = await start();
   const kept = await addTenants(keyring, 600);
   const deleted = await addTenant(keyring);
   const leftover = required(records.get(namespaceKeyRecord(deleted.uuid))).value;
@@ -233,7 +224,7 @@ it('after a rotation, the new root opens no leftover of a deleted key, and the o
 });
 
 it('a node that lacks the new root key asks for a retry in new namespaces, and serves the others', async () => {
-  const { keyring, seal, anotherKeyring } = await startUpdated();
+  const { keyring, seal, anotherKeyring } = await start();
   const earlier = await addTenant(keyring);
   const behind = anotherKeyring();
   await rotateRoot(seal, keyring, { compromise: false });
@@ -245,7 +236,7 @@ it('a node that lacks the new root key asks for a retry in new namespaces, and s
 });
 
 it('a rotation of the root does not overwrite a keyring that another leader has changed meanwhile', async () => {
-  const { keyring, seal, raft, apply, anotherKeyring } = await startUpdated();
+  const { keyring, seal, raft, apply, anotherKeyring } = await start();
   const tenant = await addTenant(keyring);
   const other = anotherKeyring();
   const { rootId } = seal.status();
@@ -261,7 +252,7 @@ it('a rotation of the root does not overwrite a keyring that another leader has 
 });
 
 it('a damaged key record affects only its namespace, and still opens if it is repaired after a rotation', async () => {
-  const { keyring, seal, records, apply, anotherKeyring } = await startUpdated();
+  const { keyring, seal, records, apply, anotherKeyring } = await start();
   const [damaged, whole] = [await addTenant(keyring), await addTenant(keyring)];
   const name = namespaceKeyRecord(damaged.uuid);
   const original = required(records.get(name)).value;
@@ -277,10 +268,9 @@ it('a damaged key record affects only its namespace, and still opens if it is re
 });
 
 it('a snapshot brings back exactly the keys of its time, from before or after the migration', async () => {
-  const { keyring, seal, update, save, restore, anotherKeyring } = await startMixed();
-  const first = await addTenant(keyring);
+  const { keyring, seal, addOldTenants, save, restore, anotherKeyring } = await start();
+  const first = required((await addOldTenants(1))[0]);
   const inKeyring = await save();
-  update();
   const second = await addTenant(anotherKeyring());
   const inRecords = await save();
   await keyring.namespaceKeys.destroy(first.uuid);
@@ -301,7 +291,7 @@ it('a snapshot brings back exactly the keys of its time, from before or after th
 });
 
 it('no key is changed during a restore, even if it begins while the entry is under way', async () => {
-  const { keyring, records, raft, apply } = await startUpdated();
+  const { keyring, records, raft, apply } = await start();
   const { uuid } = await addTenant(keyring);
   raft.commit = async (transaction) => {
     const key = systemKey(RESTORING_RECORD);
@@ -311,14 +301,4 @@ it('no key is changed during a restore, even if it begins while the entry is und
   await expect(addTenant(keyring)).rejects.toMatchObject({ code: 'cluster.restoring' });
   const stored = await records.list(NAMESPACE_KEY_RECORDS, 10);
   expect(stored.map(({ name }) => name)).toEqual([NAMESPACE_KEY_RECORDS + hex(uuid)]);
-});
-
-it('a snapshot with key records is refused while a node has an older release', async () => {
-  const { records, store, save, restore } = await startMixed();
-  await records.update(new Map([[FEATURES.keyRecords.record, Uint8Array.of(1)]]), signal);
-  const file = await save();
-  await records.update(new Map([[FEATURES.keyRecords.record, undefined]]), signal);
-  const { revision } = store;
-  await expect(restore(file)).rejects.toThrow(/namespace key .* 2 \(0.1.0\)/);
-  expect(store.revision).toBe(revision);
 });

@@ -48,7 +48,7 @@ test('a replaced state gets placeholders, and its doubtful marks bring back no a
 test('a repeated restore brings back no credential that has a placeholder', async () => {
   const valid = [keyIn(TOKENS, 1), keyIn(CODES, 1)];
   const revoked = [keyIn(TOKENS, 2), keyIn(CODES, 2)];
-  const { store, records, raft, apply, save, restore } = await startKeeper(undefined, {
+  const { store, records, raft, apply, save, restore } = await startKeeper({
     survival: {
       keyOf: () => valid[0],
       survives: () => true,

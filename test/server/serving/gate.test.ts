@@ -10,9 +10,15 @@ import {
   RESTORING_RECORD,
   SystemRecords,
 } from '../../../src/server/cluster/records/system-records.ts';
+import { formatNote } from '../../../src/server/cluster/upgrades/formats-in-use.ts';
 import { Gate } from '../../../src/server/serving/gate.ts';
 import { encodeTransaction, openStore, type Store, type Write } from '../../../src/store/index.ts';
-import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../src/vault/index.ts';
+import {
+  DATA_FORMAT,
+  FROM_020_RECORD,
+  KEYRING_RECORD,
+  ROOT_NAMESPACE,
+} from '../../../src/vault/index.ts';
 import { CLUSTER_ID } from '../../harness/seal.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
@@ -46,7 +52,7 @@ async function openProcess() {
   const records = new SystemRecords(store, () => Promise.reject(new Error('It only reads')));
   const gate = new Gate({ records, clusterId: CLUSTER_ID, random, log: quietLogger });
   const keyring = put(KEYRING_RECORD, gate.keyring.firstKeyring(root, ROOT_NAMESPACE));
-  apply(store, [keyring]);
+  apply(store, [keyring, put(...formatNote(DATA_FORMAT))]);
   gate.keyring.open(root);
   return { store, gate, keyring, [Symbol.asyncDispose]: () => store[Symbol.asyncDispose]() };
 }
@@ -64,6 +70,15 @@ test('during a restore, only the restore itself can read', async () => {
   apply(own.store, [put(RESTORING_RECORD)]);
   expect(own.gate.duringRestore(() => own.gate.barrier())).toBeDefined();
   expect(() => own.gate.barrier()).toThrow('a snapshot is being restored');
+});
+
+test('a process is closed from when the previous release restores data of 0.2.0 until that is migrated', async () => {
+  await using own = await openProcess();
+  apply(own.store, [put(RESTORING_RECORD)]);
+  apply(own.store, [put(FROM_020_RECORD), remove(RESTORING_RECORD)]);
+  expect(() => own.gate.barrier()).toThrow('update a voter');
+  apply(own.store, [remove(FROM_020_RECORD)]);
+  expect(own.gate.barrier()).toBeDefined();
 });
 
 test('a sealed process says that it is sealed during a restore, so that it can be unsealed', async () => {

@@ -14,7 +14,7 @@ import type { RestoredState } from './restored-state.ts';
  */
 export async function* earlierRevocations(
   { replaced, goingBack, clock }: RestoreDeps,
-  { origin, facts, store, isShared }: RestoreSource,
+  { origin, facts, store, isShared, revisionOf }: RestoreSource,
   restored: RestoredState,
   { carriesForward }: Pick<RestorePlan, 'carriesForward'>,
 ): AsyncGenerator<Difference & { readonly earlier: ReplacedState }> {
@@ -34,7 +34,8 @@ export async function* earlierRevocations(
       meanings: ['revocation'],
       deletesNamespaces: carriesForward,
       // Later revisions are those of records that this restore has carried.
-      sourceKnows: (revision: number) => revision <= origin.from && !isShared(revision),
+      sourceKnows: (staged: number) =>
+        revisionOf(staged) <= origin.from && !isShared(revisionOf(staged)),
     } as const;
     for await (const one of goingBack.differences(source.view, target, options))
       if (one.meaning === 'revocation') yield { ...one, earlier };

@@ -302,7 +302,7 @@ export class RestoreAttempt {
     return {
       nowMs: clock.wallMs(),
       allowedFormat: allowedFormat(),
-      sourceKnows: this.#source.isShared,
+      sourceKnows: (revision: number) => this.#source.isShared(this.#source.revisionOf(revision)),
       deletesNamespaces: this.#plan.carriesForward,
       ...this.#source.hints,
     };

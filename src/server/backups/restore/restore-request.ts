@@ -12,7 +12,7 @@ export interface RestoreDeps extends KeepDeps {
   readonly admit: () => SystemCommit;
   /** The folder in which a snapshot is staged and verified before anything changes. */
   readonly folder: string;
-  readonly foreignSeals: Pick<ForeignSeals, 'authenticate' | 'takeOver' | 'resealer'>;
+  readonly foreignSeals: Pick<ForeignSeals, 'authenticate' | 'open' | 'takeOver' | 'resealer'>;
   readonly survival: Pick<
     Survival,
     'keyOf' | 'survives' | 'spendable' | 'counters' | 'continueCounters'

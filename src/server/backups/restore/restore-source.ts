@@ -1,16 +1,16 @@
 import { createHash, type Hash } from 'node:crypto';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { systemKey } from '../../../barrier/index.ts';
-import { asAbortSignal, StrongroomError } from '../../../lib/index.ts';
+import { asAbortSignal, type Cancellation, StrongroomError } from '../../../lib/index.ts';
 import { decodeLayout, LAYOUT_RECORD } from '../../../seal/index.ts';
 import type { Store } from '../../../store/index.ts';
-import { ALLOWED_FORMAT_RECORD, type CompareOptions } from '../../../vault/index.ts';
+import type { CompareOptions } from '../../../vault/index.ts';
 import { requireRestorable } from '../../cluster/upgrades/formats-in-use.ts';
 import { stageCopy } from '../replaced/keep-state.ts';
 import { digestOf, type ReplacedState, rootOf } from '../replaced/replaced-states.ts';
 import { unarchived } from '../snapshots/snapshot-archive.ts';
 import {
+  migrated,
   readerOf,
   type StagedState,
   stageSnapshot,
@@ -27,6 +27,8 @@ export interface RestoreSource extends StagedState {
   readonly bytes: number;
   readonly takenAtMs: number;
   readonly origin: Pick<PastRestore, 'from' | 'ofCluster'>;
+  /** The revision that a staged record had before the state was migrated. */
+  readonly revisionOf: (staged: number) => number;
   /** Whether the present state descends from one that had the staged record with this revision. */
   readonly isShared: (revision: number) => boolean;
   /** What kept states know about the earlier restores. */
@@ -53,7 +55,7 @@ export async function stageFile(
     clusterId: own,
     foreign: request.foreign,
     authenticate(header, store) {
-      requireRestorable(allowedIn(store), allowedIn(deps.store));
+      requireRestorable(readerOf(store), readerOf(deps.store));
       return foreignSeals.authenticate(header, store, request);
     },
   });
@@ -63,6 +65,9 @@ export async function stageFile(
   try {
     for (const warning of staged.warnings) request.onWarning?.(warning);
     const target = { lineage: lineageOf(store), ofCluster };
+    const from = store.revision;
+    const open = () => foreignSeals.open({ clusterId, header, read: readerOf(store) }, request);
+    const revisionOf = await migrated(store, open, request.signal);
     return {
       ...staged,
       facts: {
@@ -72,12 +77,11 @@ export async function stageFile(
       },
       bytes: arrived.bytes,
       takenAtMs: header.takenAtMs,
-      origin: { from: store.revision, ofCluster },
+      origin: { from, ofCluster },
+      revisionOf,
       isShared: sharedHistory({ lineage: presentLineage(deps) }, target),
       hints:
-        ofCluster === undefined
-          ? { sourceHadKey: keyHistory(deps, store.revision, target.lineage) }
-          : {},
+        ofCluster === undefined ? { sourceHadKey: keyHistory(deps, from, target.lineage) } : {},
       isReturning: () => false,
       takeOver() {
         const isOfPresentRoot = clusterId === own && rootIdOf(store) === rootIdOf(deps.store);
@@ -91,18 +95,24 @@ export async function stageFile(
 }
 
 /** @throws StrongroomError `cluster.change-refused`, `store.disk-full` */
-export async function stageReplaced(deps: RestoreDeps, id: string): Promise<RestoreSource> {
+export async function stageReplaced(
+  deps: RestoreDeps,
+  id: string,
+  signal: Cancellation,
+): Promise<RestoreSource> {
   const { replaced, clusterId, foreignSeals } = deps;
   const state = replaced.require(id);
   deps.requireSpace?.(state.bytes);
   const copy = replaced.copyOf(state);
   const isShared = sharedHistory({ lineage: presentLineage(deps) }, { lineage: lineageOf(copy) });
   let sharedUpTo = 0;
+  let revisionOf = (revision: number) => revision;
   // Staged records get new revisions, so the shared ones are written first.
   const staged = await stageState(stageOf(deps), async (store) => {
     await stageCopy(copy, store, isShared);
     sharedUpTo = store.revision;
     await stageCopy(copy, store, (revision) => !isShared(revision));
+    revisionOf = await migrated(store, () => replaced.open(state), signal);
   });
   return {
     ...staged,
@@ -114,6 +124,7 @@ export async function stageReplaced(deps: RestoreDeps, id: string): Promise<Rest
     bytes: state.bytes,
     takenAtMs: state.replacedAtMs,
     origin: { from: state.revision },
+    revisionOf,
     isShared: (revision) => revision <= sharedUpTo,
     hints: {
       sourceHadKey: keyHistory(deps, state.revision, lineageOf(copy)),
@@ -180,11 +191,6 @@ function stageOf({ folder, clock }: RestoreDeps) {
 function presentLineage({ replaced, store }: RestoreDeps): Lineage {
   const copied = replaced.list().find(({ phase }) => phase === 'copied');
   return lineageOf(copied === undefined ? store : replaced.copyOf(copied));
-}
-
-function allowedIn(store: Store) {
-  using view = store.view();
-  return view.get(systemKey(ALLOWED_FORMAT_RECORD));
 }
 
 /** The id of the root that this state's keyring is sealed under. */

@@ -8,11 +8,7 @@ import {
   utf8Text,
 } from '../../../lib/index.ts';
 import type { Read, Store, Transaction, Write } from '../../../store/index.ts';
-import {
-  ALLOWED_FORMAT_RECORD,
-  FROM_020_RECORD,
-  type SpendableRange,
-} from '../../../vault/index.ts';
+import type { SpendableRange } from '../../../vault/index.ts';
 import {
   hasRecord,
   RESTORED_RECORD,
@@ -126,15 +122,12 @@ export class StateReplacement {
 
   /** Writes the keys and removes the marker at once, so that no crash parts them. @returns the new revision. */
   async finish(last: readonly Write[]): Promise<number> {
-    const { sources, staged } = this.#plan;
+    const { sources } = this.#plan;
     const writes: Write[] = [
       ...last,
       ...UNMARKING,
       { kind: 'put', key: systemKey(RESTORED_RECORD), value: Uint8Array.of(1) },
     ];
-    // The cluster retains its own format, which then no longer shows where the content comes from.
-    if (!hasRecord(staged, ALLOWED_FORMAT_RECORD))
-      writes.push({ kind: 'put', key: systemKey(FROM_020_RECORD), value: Uint8Array.of(1) });
     return await this.write(writes, sources);
   }
 

@@ -6,6 +6,7 @@ import type { Members } from '../records/members.ts';
 
 interface FeedReplicasOptions extends Pick<FeedServerOptions, 'log' | 'metrics'> {
   readonly members: Members;
+  readonly isCleared: (node: number) => boolean;
   readonly keys: Pick<KeyProof, 'of'>;
   readonly credentials: (peer: number) => ChannelCredentials;
   readonly peerServices: Pick<Server, 'addService'>;
@@ -14,7 +15,7 @@ interface FeedReplicasOptions extends Pick<FeedServerOptions, 'log' | 'metrics'>
 /** Feeds the read replicas that follow this node. */
 export function feedReplicas(
   feed: Pick<FeedServerOptions, 'self' | 'source' | 'store' | 'readIndex' | 'clock'>,
-  { members, keys, credentials, peerServices, log, metrics }: FeedReplicasOptions,
+  { members, isCleared, keys, credentials, peerServices, log, metrics }: FeedReplicasOptions,
 ): Disposable {
   const { node } = feed.self;
   const server = new FeedServer({
@@ -24,7 +25,7 @@ export function feedReplicas(
     requirePeerCertificate: true,
     resumesSnapshots: true,
     showKeys: (to, challenge) => keys.of({ as: 'asked', node, to, challenge })(),
-    isMember: (replica) => hasRight(members.get(replica), 'feed'),
+    isMember: (replica) => isCleared(replica) && hasRight(members.get(replica), 'feed'),
     async hasMoved(replica) {
       if (members.get(replica)?.kind !== 'replica') return true;
       const address = members.peerAddressOf(replica);

@@ -54,6 +54,8 @@ export interface ParticipationOptions {
   readonly credentials: (peer: number) => ChannelCredentials;
   readonly addressOf: (node: number) => string | undefined;
   readonly members: Members;
+  /** See `OldPeers.isCleared`. */
+  readonly isCleared: (node: number) => boolean;
   readonly records: SystemRecords;
   readonly recoveries: KnownRecoveries;
   readonly notices: NoticeExchange;
@@ -165,7 +167,9 @@ async function startRaft(options: ParticipationOptions) {
     addressOf: options.addressOf,
     requirePeerCertificate: true,
     takesPart: (node, role) =>
-      !options.recoveries.isWrittenOff(node) && takesPart(options.members.get(node), role),
+      options.isCleared(node) &&
+      !options.recoveries.isWrittenOff(node) &&
+      takesPart(options.members.get(node), role),
     clock,
     random,
     probes: options.probes,

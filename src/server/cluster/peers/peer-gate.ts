@@ -25,10 +25,19 @@ export interface PeerIdentity {
 export class PeerGate {
   readonly #records: Pick<SystemRecords, 'get'>;
   readonly #trusted: () => string;
+  readonly #refuseOld: (node: number) => StrongroomError | undefined;
   readonly #connections = new Map<Socket, PeerIdentity>();
 
-  /** @param trusted the CAs that the cluster has now, PEM. */
-  constructor(records: Pick<SystemRecords, 'get'>, trusted: () => string) {
+  /**
+   * @param trusted the CAs that the cluster has now, PEM.
+   * @param refuseOld returns the error for a node whose release is too old.
+   */
+  constructor(
+    records: Pick<SystemRecords, 'get'>,
+    trusted: () => string,
+    refuseOld: (node: number) => StrongroomError | undefined,
+  ) {
+    this.#refuseOld = refuseOld;
     this.#records = records;
     this.#trusted = trusted;
   }
@@ -62,7 +71,7 @@ export class PeerGate {
   refusal({ node, pem }: PeerIdentity): StrongroomError | undefined {
     if (node !== undefined && wasRemoved(this.#records, node)) return removed(node);
     if (issuerAmong(pem, this.#trusted()) !== undefined && !this.#isOfLeakedCa({ node, pem }))
-      return undefined;
+      return node === undefined ? undefined : this.#refuseOld(node);
     return new StrongroomError(
       'cluster.certificate-invalid',
       'Cannot serve this node: its certificate was issued by a CA that the cluster has replaced',

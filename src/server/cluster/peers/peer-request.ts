@@ -33,6 +33,8 @@ const reportDetailsSchema = z.object({
   roomBytes: z.number().optional(),
   /** The newest storage format that the node can read: see `DATA_FORMAT`. */
   dataFormat: z.number().optional(),
+  /** Whether the node leads, and migrates a state that is closed until then. */
+  isMigrating: z.boolean().optional(),
   /** When the sources of the node's build were last changed. Absent if it runs from its sources. */
   sourceDateMs: z.number().optional(),
   /** The node that feeds this replica now. */

@@ -1,5 +1,5 @@
 import { systemKey } from '../../../barrier/index.ts';
-import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
+import { StrongroomError } from '../../../lib/index.ts';
 import {
   LAYOUT_RECORD,
   requireFitCounts,
@@ -11,13 +11,12 @@ import type { Revision } from '../../../store/index.ts';
 import { type GuardedAction, quotedNames, type SealControls } from '../../../vault/index.ts';
 import { grantedHosts, NEXT_NODE_RECORD, readMembers } from '../../cluster/records/members.ts';
 import { type SystemRecords, systemRange } from '../../cluster/records/system-records.ts';
-import { type FormatDeps, requireAllNodesKnow } from '../../cluster/upgrades/formats-in-use.ts';
 import { joinTokenRecord } from '../../members/joining/join-tokens.ts';
 import type { CompromiseEnd } from '../end-compromise.ts';
 import { type DualControl, notAllowed } from './dual-control.ts';
 import type { SharesRequest } from './hand-out.ts';
 
-interface ActionDeps extends FormatDeps {
+interface ActionDeps {
   readonly seal: Seal;
   readonly records: SystemRecords;
   readonly dualControl: DualControl;
@@ -91,9 +90,9 @@ export function sealActions(
       const others = "All batch tokens end, and the cluster's CA is replaced.";
       return action && { ...action, consequence: `${action.consequence} ${others}` };
     },
-    async setDualControl({ enabled, slot }, signal) {
+    async setDualControl({ enabled, slot }) {
       const present = dualControl.quorum()?.slot;
-      if (present === undefined) return enabled ? await turningOn(deps, slot, signal) : undefined;
+      if (present === undefined) return enabled ? await turningOn(deps, slot) : undefined;
       if (!enabled)
         return {
           effects: ['switch'],
@@ -161,11 +160,7 @@ function replacingRoot(
   };
 }
 
-async function turningOn(
-  deps: ActionDeps,
-  name: string,
-  signal: Cancellation,
-): Promise<GuardedAction> {
+async function turningOn(deps: ActionDeps, name: string): Promise<GuardedAction> {
   const { seal, records, dualControl } = deps;
   // The custodians vouch for these slots and members, so none may be added until the change applies.
   const reads = [LAYOUT_RECORD, NEXT_NODE_RECORD].map((record) => ({
@@ -182,7 +177,6 @@ async function turningOn(
       'turn dual control on',
       `one person can open slot "${lone}"; remove or replace it first`,
     );
-  await requireAllNodesKnow(deps, 'dualControl', signal);
   return {
     effects: ['switch'],
     terms: {

@@ -56,8 +56,8 @@ export interface JoinRequest {
   /** Region and kind in the node's own configuration; empty if that does not name them. */
   readonly region: string;
   readonly kind: string;
-  /** The newest storage format that the node's release can read; 0 if the release does not say. */
-  readonly dataFormat?: number;
+  /** The newest storage format that the node's release can read. */
+  readonly dataFormat: number;
   /** Additional hosts for the node's certificate. They only count with a join key. */
   readonly hosts?: readonly string[];
   /** The address that the request came from. */
@@ -101,7 +101,7 @@ export class Admission {
   async join(request: JoinRequest): Promise<Admitted> {
     const { issuer, log } = this.#deps;
     requirePlainNode(request);
-    const formats = requireReadsAll(this.#deps.records, request.dataFormat ?? 0);
+    const formats = requireReadsAll(this.#deps.records, request);
     const { keyFingerprint } = checkRequest(request.certificateRequest);
     const check = await this.#checkFor(request, keyFingerprint);
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {

@@ -29,7 +29,6 @@ export interface CopyDeps {
   readonly gate: Gate;
   readonly controls: Pick<ProcessDeps, 'seal' | 'cluster' | 'audit' | 'recovery' | 'sinks'>;
   readonly sealWrapKey: SealWrapKey;
-  readonly reports: Parameters<typeof prepareFormat>[0]['reports'];
   readonly facts: ApiServerOptions['facts'];
 }
 
@@ -84,7 +83,7 @@ async function openCopied(
   const commit = (transaction: Transaction) => applyTo(store, transaction);
   const records = new SystemRecords(store, commit);
   const allow = (feature: MarkedFeature, signal: Cancellation) =>
-    prepareFormat({ records, reports: deps.reports }, feature, signal);
+    prepareFormat({ records }, feature, signal);
   // A check must not create the cluster's first seal-wrap key.
   const trialKey = records.get(SEAL_WRAP_RECORD) === undefined ? random.bytes(32) : undefined;
   const gate = closers.own(
@@ -94,7 +93,6 @@ async function openCopied(
       clusterId: identity.clusterId,
       random,
       sealWrapKey: (epoch) => trialKey ?? deps.sealWrapKey(epoch),
-      prepareKeyRecords: (signal) => allow('keyRecords', signal),
       log: quietLogger,
     }),
   );

@@ -54,8 +54,6 @@ export interface ClusterControlsDeps {
   readonly keeper: () => MembershipKeeper | undefined;
   readonly members: Members;
   readonly records: SystemRecords;
-  /** Converts the keyring at once. A job does so otherwise. */
-  readonly upgradeKeyring?: () => Promise<void>;
   readonly admission: Admission;
   readonly contacts: Pick<LastContacts, 'of'>;
   readonly leader: () => number;
@@ -197,7 +195,6 @@ function changeControls(deps: ClusterControlsDeps) {
     async finishUpgrade({ signal }) {
       using limit = withTimeout(signal, WRITE_MS);
       const isChanged = await finishUpgrade(deps, limit);
-      await deps.upgradeKeyring?.();
       return { isChanged, dataFormat: allowedFormat(deps.records) };
     },
     async preferRegion({ signal }, { region, holdDownMs }) {

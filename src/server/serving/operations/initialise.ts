@@ -9,6 +9,7 @@ import {
   shareSetsOf,
 } from '../../../seal/index.ts';
 import {
+  DATA_FORMAT,
   KEYRING_RECORD,
   permits,
   ROOT_NAMESPACE,
@@ -16,6 +17,7 @@ import {
 } from '../../../vault/index.ts';
 import type { ControlKey } from '../../cluster/lost-majority/control-key.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
+import { formatNote } from '../../cluster/upgrades/formats-in-use.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import { type DualControl, notAllowed } from '../../keys/dual-control/dual-control.ts';
 import { handOut } from '../../keys/dual-control/hand-out.ts';
@@ -137,6 +139,7 @@ async function found(
     new Map([
       [KEYRING_RECORD, keyring.firstKeyring({ key, id }, ROOT_NAMESPACE)],
       firstEpochNote(clock.wallMs()),
+      formatNote(DATA_FORMAT),
     ]);
   const { root, shares } = await seal.initialize(
     counts,

@@ -12,12 +12,12 @@ import {
   utf8Bytes,
 } from '../../../lib/index.ts';
 import type { Holder, Seal } from '../../../seal/index.ts';
-import { allows, type SealControls } from '../../../vault/index.ts';
+import { type SealControls } from '../../../vault/index.ts';
 import type { NodeReport } from '../../cluster/peers/peer-request.ts';
 import { isCaKeyLost } from '../../cluster/records/ca-key.ts';
 import type { Members } from '../../cluster/records/members.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
-import { allowedFormat, formatStatus } from '../../cluster/upgrades/formats-in-use.ts';
+import { formatStatus } from '../../cluster/upgrades/formats-in-use.ts';
 import { recordCeremony } from '../../keys/ceremony-records.ts';
 import { hadCompromise } from '../../keys/compromise-records.ts';
 import { handOut } from '../../keys/dual-control/hand-out.ts';
@@ -40,8 +40,6 @@ const OTHERS_SEALED_MS = 5_000;
 const OTHERS_POLL_MS = 20;
 const OTHER_KEYS_STAY =
   'All batch tokens are invalid now. The old root key also opened the key of the cluster CA, and stored secrets: run "strongroom operator end-compromise"';
-const BATCH_KEY_STAYS =
-  'The key of batch tokens was not replaced, because the upgrade is not finished, so the old root key can still create tokens. Run "strongroom operator finish-upgrade", then "strongroom operator end-compromise"';
 
 /** The nodes' reports by node id; undefined for a node that does not answer. */
 type Reports = ReadonlyMap<number, NodeReport | undefined>;
@@ -167,12 +165,9 @@ function keyControls(deps: SealControlsDeps) {
       return { epoch, rootId, kekFingerprint: '', shares: [], dropped: [] };
     },
     async rotateRoot(_context, request) {
-      const replacesLeakedKeys =
-        request.compromise && allows(allowedFormat(records), 'authenticationKey');
-      const { dropped, ...rotated } = await rotateRootFor(deps, request, replacesLeakedKeys);
-      if (replacesLeakedKeys) await keyring.exclusively(() => seal.rotateSealWrap(keyring.stored));
-      const warning = replacesLeakedKeys ? OTHER_KEYS_STAY : BATCH_KEY_STAYS;
-      const warnings = request.compromise ? [warning] : [];
+      const { dropped, ...rotated } = await rotateRootFor(deps, request);
+      if (request.compromise) await keyring.exclusively(() => seal.rotateSealWrap(keyring.stored));
+      const warnings = request.compromise ? [OTHER_KEYS_STAY] : [];
       const epoch = keyring.barrier()?.epoch ?? 0;
       return { epoch, kekFingerprint: '', shares: [], ...rotated, dropped: [...dropped], warnings };
     },
@@ -208,12 +203,11 @@ function keyControls(deps: SealControlsDeps) {
 async function rotateRootFor(
   { seal, keyring, dualControl }: SealControlsDeps,
   { compromise, holders }: { readonly compromise: boolean; readonly holders: readonly Holder[] },
-  replacesLeakedKeys: boolean,
 ) {
   const quorum = compromise ? dualControl.quorum() : undefined;
   if (quorum === undefined) {
     if (holders.length === 0)
-      return await rotateRoot(seal, keyring, { compromise, replacesLeakedKeys });
+      return await rotateRoot(seal, keyring, { compromise, replacesLeakedKeys: compromise });
     throw invalidRequest(
       'Cannot use holders: a new root key comes with new shares only after a compromise under dual control',
     );
@@ -226,7 +220,7 @@ async function rotateRootFor(
   });
   const rotated = await rotateRoot(seal, keyring, {
     compromise,
-    replacesLeakedKeys,
+    replacesLeakedKeys: compromise,
     renew: { slot, counts },
     custodians: () => pinned,
   });

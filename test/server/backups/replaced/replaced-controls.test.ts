@@ -47,7 +47,7 @@ async function start(failing = '') {
     sightOf: () => () => true,
     transact: () => undefined,
   };
-  const node = await startKeeper(undefined, { goingBack, restores });
+  const node = await startKeeper({ goingBack, restores });
   const file = await node.save();
   const restore = () => node.restore(file, { noCarryForward: true });
   await restore();

@@ -12,7 +12,7 @@ import { startKeeper } from '../snapshots/keeper-fixture.ts';
 async function start(waitingMs: number) {
   const goingBack = new GoingBack([]);
   const disk = { freeBytes: Number.POSITIVE_INFINITY };
-  const node = await startKeeper(undefined, {
+  const node = await startKeeper({
     goingBack,
     restores: {
       waitingMs: () => waitingMs,
@@ -117,7 +117,7 @@ it('a node that is still unsealed restores over a damaged keyring', async () => 
 });
 
 it("another cluster's snapshot is not restored if its hold cannot be written", async () => {
-  const other = await startKeeper(undefined, {}, 'f'.repeat(32));
+  const other = await startKeeper({}, 'f'.repeat(32));
   const slot = { kind: 'shamir', name: 'people' } as const;
   const { shares } = await other.seal.addSlot(slot, { shares: 1, threshold: 1 });
   const file = await other.save();

@@ -18,7 +18,7 @@ import {
   SystemRecords,
 } from '../../../../src/server/cluster/records/system-records.ts';
 import {
-  type FormatDeps,
+  formatNote,
   prepareFormat,
 } from '../../../../src/server/cluster/upgrades/formats-in-use.ts';
 import { KeyringKeeper, type Root } from '../../../../src/server/keys/keyring-keeper.ts';
@@ -30,7 +30,12 @@ import {
   type Transaction,
   type TransactionResult,
 } from '../../../../src/store/index.ts';
-import { GoingBack, KEYRING_RECORD, ROOT_NAMESPACE } from '../../../../src/vault/index.ts';
+import {
+  DATA_FORMAT,
+  GoingBack,
+  KEYRING_RECORD,
+  ROOT_NAMESPACE,
+} from '../../../../src/vault/index.ts';
 import { CLUSTER_ID } from '../../../harness/seal.ts';
 import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 
@@ -44,11 +49,7 @@ export const copyOfRoot = ({ key, id }: Root): Root => ({
 });
 
 /** An initialised store with the slot "old", and the keeper of its snapshots. */
-export async function startKeeper(
-  reports: FormatDeps['reports'] = async () => new Map(),
-  overrides: Partial<RestoreDeps> = {},
-  clusterId = CLUSTER_ID,
-) {
+export async function startKeeper(overrides: Partial<RestoreDeps> = {}, clusterId = CLUSTER_ID) {
   await loadSodium();
   const [clock, random, log, metrics] = [
     systemClock,
@@ -83,7 +84,6 @@ export async function startKeeper(
       records: own,
       clusterId,
       random,
-      prepareKeyRecords: (limit) => prepareFormat({ records: own, reports }, 'keyRecords', limit),
       log,
     });
     onTestFinished(() => made[Symbol.dispose]());
@@ -111,7 +111,11 @@ export async function startKeeper(
   seal.onUnsealed((key, id) => keyring.open({ key, id }));
   const { root } = await seal.initialize(
     { shares: 0, threshold: 0 },
-    (key, id) => new Map([[KEYRING_RECORD, keyring.firstKeyring({ key, id }, ROOT_NAMESPACE)]]),
+    (key, id) =>
+      new Map([
+        [KEYRING_RECORD, keyring.firstKeyring({ key, id }, ROOT_NAMESPACE)],
+        formatNote(DATA_FORMAT),
+      ]),
   );
   root[Symbol.dispose]();
 
@@ -147,7 +151,7 @@ export async function startKeeper(
     },
     allowedFormat: () => 6,
     random,
-    prepareFormat: (feature, cancelled) => prepareFormat({ records, reports }, feature, cancelled),
+    prepareFormat: (feature, cancelled) => prepareFormat({ records }, feature, cancelled),
     survival: {
       keyOf: () => undefined,
       survives: () => false,

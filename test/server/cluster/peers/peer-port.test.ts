@@ -30,6 +30,7 @@ async function openPort() {
       },
     },
     () => ca.certificatePem,
+    () => undefined,
   );
   const port = new PeerPort({ tls: one, members, clock: systemClock });
   port.addService(

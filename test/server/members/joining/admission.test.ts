@@ -6,7 +6,7 @@ import {
   loadSodium,
   newKeyring,
 } from '../../../../src/barrier/index.ts';
-import { SystemRandom, systemClock } from '../../../../src/lib/index.ts';
+import { FORMAT_MIN, SystemRandom, systemClock } from '../../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../../src/raft/index.ts';
 import {
@@ -85,6 +85,7 @@ describe('the admission of nodes', () => {
       peerAddress: `127.0.0.1:${port + 1}`,
       metricsAddress: '',
       version: '1',
+      dataFormat: FORMAT_MIN,
       region: '',
       kind: 'voter',
     };
