@@ -194,10 +194,6 @@ it('recommends dual control without failing, and fails for a threshold of 1', as
     status: 3,
     troubles: { shares: 'Slot mine has a threshold of 1' },
   });
-  const env = { STRONGROOM_COMPAT: '0.2.0' };
-  expect((await run(['doctor'], { ...sound, ...lone }, { env })).out).toMatch(
-    /advice +A single key share/,
-  );
 });
 
 it('accepts the shares that an earlier release calls stale', async () => {

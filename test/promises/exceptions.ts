@@ -38,6 +38,16 @@ export const BREAKS: readonly Break[] = [
     step: 'Deleted users and unregistered AI agents are refused',
     what: /^(?:token\.listAccessors|GET auth\/token\/accessors\S+) \S+: was \["FMsl[^,]+(?:,[^,]+){10}, is [^,]+(?:,[^,]+){9}$/,
   },
+  {
+    after: '3dad9d2c0',
+    step: 'The results of 0.2.0 are gone',
+    what: /^variable STRONGROOM_COMPAT: is gone$|marked_?[oO]ptional/,
+  },
+  {
+    after: '3dad9d2c0',
+    step: '`strongroom vault` prints only the JSON that Vault prints',
+    what: /\| vault list .* -detailed identity\/\w+\/id \| output/,
+  },
 ];
 
 /** Settings that 0.2.0 and 0.2.1 read differently, so that no later release can agree with both. */
@@ -53,7 +63,7 @@ const CONTRADICTIONS: readonly Difference[] = [
     what: /^upgraded, new (?:plain|cubbyhole)\S+ with (?:allowed_parameters = \{ "data" = \[\] \}|required_parameters = \["data"\]) .* was 403, is 204$/,
   },
   {
-    // 322c15bc7 calls a malformed TOTP code invalid, as Vault does. The mount option `compat=0.2.0` refuses it.
+    // 322c15bc7 calls a malformed TOTP code invalid, as Vault does.
     releases: ['0b370333e'],
     what: /\| POST codes\/code\S+ .* status was 400, is 200$/,
   },
@@ -75,11 +85,6 @@ const CORRECTIONS: readonly Difference[] = [
   },
   // Vault and all other releases answer 204, which some clients require.
   { releases: ['0b370333e'], what: /\bDELETE plain\/\S+ \| status was 200, is 204$/ },
-  // With `cas_required`, only this release refused a rollback without `--cas`, before it looked for the version.
-  {
-    releases: ['322c15bc7'],
-    what: /"cas_required":true.* \| kv rollback .* \| (?:status was 2, is 0|output\.error\.code: was "kv\.check-and-set-required", is "kv\.version-.*)$/,
-  },
   // No variable had this name. It was the end of STRONGROOM_DEV_VAULT_COMPAT, which stays.
   { releases: ['3dad9d2c0'], what: /^variable VAULT_COMPAT: is gone$/ },
   // These names and values of rules were accepted, but matched nothing.

@@ -31,8 +31,6 @@ export interface Check {
   readonly isSlow?: true;
   /** Whether the findings are only suggestions, which never change the exit status. */
   readonly isAdvice?: true;
-  /** Whether they are advice with `STRONGROOM_COMPAT=0.2.0`, because that release passed such a cluster. */
-  readonly isAdviceFor020?: true;
   /** What is checked, as a noun. It is printed if the check was not made, so it must claim nothing. */
   readonly subject: string;
   /** The sentence that is printed if the check finds no problem. */

@@ -8,7 +8,6 @@ export const sharesCheck: Check = {
   id: 'shares',
   fromDay: 0,
   isOfCluster: true,
-  isAdviceFor020: true,
   subject: 'the thresholds of key shares',
   about: 'No single key share opens the root key',
   problem: 'A single key share opens the root key',

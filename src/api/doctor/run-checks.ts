@@ -82,8 +82,8 @@ async function resultOf(check: Check, facts: Facts): Promise<Result> {
   try {
     const troubles = await check.look(facts);
     if (troubles === 'skipped') return { ...known, result: 'skipped', troubles: [] };
-    const isAdvice = check.isAdvice ?? (check.isAdviceFor020 && facts.source.isLike020?.());
-    const result = isAdvice || troubles.every((trouble) => trouble.isAdvice) ? 'advice' : 'trouble';
+    const result =
+      check.isAdvice || troubles.every((trouble) => trouble.isAdvice) ? 'advice' : 'trouble';
     if (troubles.length > 0) return { ...known, result, title: check.problem, troubles };
     const unchecked = check.isOfEachNode === true ? await uncheckedNodes(facts) : [];
     if (unchecked.length > 0) return { ...known, result: 'unknown', troubles: unchecked };

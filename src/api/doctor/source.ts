@@ -15,6 +15,4 @@ export interface Source {
   /** The names of the alerts in Prometheus, if the user has named a server. */
   alertRules?(): Promise<ReadonlySet<string>> | undefined;
   progress?(): Progress & Disposable;
-  /** Whether `STRONGROOM_COMPAT=0.2.0` is set. */
-  isLike020?(): boolean;
 }

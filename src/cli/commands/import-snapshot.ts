@@ -3,9 +3,7 @@ import { homePath, StrongroomError } from '../../lib/index.ts';
 import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
-import { isUnknownField } from '../errors/unknown-field.ts';
 import { usageError } from '../errors/usage.ts';
-import { isLike020 } from '../input/compat.ts';
 import type { Remark, SnapshotOutcome } from '../migration/index.ts';
 import { Progress } from '../output/progress.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
@@ -77,19 +75,8 @@ export async function cutOver(cli: Cli): Promise<void> {
     throw usageError(
       'The cut-over lets this cluster rotate passwords and revoke leases, and no snapshot of the old vault can be imported afterwards. Stop the old vault, and confirm with --yes',
     );
-  const acceptMissing = options.flag('accept-missing') || isLike020(io);
-  // A leader of the previous release would not refuse.
-  if (status.phase === 'imported' && status.faults > 0 && !acceptMissing)
-    throw new StrongroomError(
-      'import.refused',
-      'Cannot cut over: the last import was incomplete, and none is possible afterwards. Correct what is listed and import again, or add --accept-missing',
-    );
-  const document = await client
-    .call('import.cutOver', { acceptMissing }, { signal })
-    .catch((error: unknown) => {
-      if (!isUnknownField(error)) throw error;
-      return client.call('import.cutOver', {}, { signal });
-    });
+  const acceptMissing = options.flag('accept-missing');
+  const document = await client.call('import.cutOver', { acceptMissing }, { signal });
   cli.print({
     document,
     table: () => 'This cluster now rotates and revokes. Do not start the old vault again.\n',

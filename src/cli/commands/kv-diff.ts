@@ -2,8 +2,6 @@ import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
-import { isUnknownField } from '../errors/unknown-field.ts';
-import { isLike020 } from '../input/compat.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 
 type Compared = ResponseOf<'kv.diff'>;
@@ -28,14 +26,7 @@ export const kvDiffCommand: CommandTable = {
 async function diff(cli: Cli, ...paths: string[]): Promise<number> {
   const { io, options } = cli;
   const namesOnly = options.flag('names-only');
-  const compare = (more = {}) =>
-    cli.call('kv.diff', { paths, namesOnly, ...more }, { complete: true });
-  const compared = await compare(isLike020(io) ? { markedOptional: true } : {}).catch(
-    (error: unknown) => {
-      if (!isUnknownField(error)) throw error;
-      return compare();
-    },
-  );
+  const compared = await cli.call('kv.diff', { paths, namesOnly }, { complete: true });
   cli.print({
     document: compared,
     table: () => tableOf(compared, options.flag('all')) + summaryOf(compared),

@@ -53,7 +53,6 @@ import {
 } from './kv-path.ts';
 import { kvPromoteCommand } from './kv-promote.ts';
 import { kvRestoreCommand } from './kv-restore.ts';
-import { kvRollback } from './kv-rollback.ts';
 
 const dataHelp = 'key=value, key=@FILE, key=-, or a whole .env, JSON or YAML file as @FILE or -';
 const versionsFlag = { about: 'versions, such as 1,2', parse: parseVersions };
@@ -210,7 +209,11 @@ export const kvCommands: CommandTable = {
       }),
       '--cas <version>': flag.count('only write if this is the current version'),
     },
-    run: async (cli, path: string) => printWritten(cli, await kvRollback(cli, secretOf(cli, path))),
+    async run(cli, path: string) {
+      const version = cli.options.number('version') ?? 0;
+      const request = { ...secretOf(cli, path), version, cas: cli.options.number('cas') };
+      return printWritten(cli, await cli.call('kv.rollback', request));
+    },
     vault: vaultForm({
       flags: { ...mounted, ...printed, version: flag.count('the version to restore') },
       run: rollBack,

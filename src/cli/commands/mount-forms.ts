@@ -99,9 +99,7 @@ export function mountForms(group: 'secrets' | 'auth') {
       request: (_, from, to) => ['POST', 'sys/remount', { from: whole(from), to: whole(to) }],
       async print({ args, out }, { data }: http.Envelope<{ readonly migration_id: string }>) {
         const [from, to] = args.map(trimSlashes);
-        const move = `moving ${what} ${from}/ to ${to}/`;
-        if (out.isLike020) return out.line(`Success! Finished ${move}`);
-        const named = `${move}, with migration ID ${data?.migration_id}`;
+        const named = `moving ${what} ${from}/ to ${to}/, with migration ID ${data?.migration_id}`;
         out.line(`Started ${named}\nSuccess! Finished ${named}`);
       },
     }),

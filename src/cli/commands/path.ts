@@ -112,8 +112,7 @@ export const pathCommands: CommandTable = {
           throw new CommandFailure(`Error deleting ${path}: this path does not support deleting`);
         }
         if (body !== undefined) await c.out.envelope(body);
-        else if (c.out.isTable || c.out.isLike020)
-          c.out.line(`Success! Data deleted (if it existed) at: ${path}`);
+        else c.out.done(`Success! Data deleted (if it existed) at: ${path}`);
       },
       failure: 'deleting PATH',
     }),
@@ -142,7 +141,7 @@ export const pathCommands: CommandTable = {
     flags: { format: printed.format },
     request: (_, path) => ['GET', `${path}?help=1`],
     print: (c, body: { readonly help: string; readonly openapi?: object }) =>
-      c.out.print({ ...body.openapi, ...body }, () => `${String(body.help).trim()}\n`),
+      c.out.print(body.openapi, () => `${String(body.help).trim()}\n`),
   }),
 };
 

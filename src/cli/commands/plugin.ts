@@ -94,7 +94,7 @@ export const pluginCommands: CommandTable = {
       async print({ args: [kind], options, out }, { data }: http.Envelope<Listed>) {
         const listed = required(data).detailed.filter(({ type }) => type === (kind ?? type));
         const isDetailed = options.flag('detailed');
-        const hasType = isDetailed || kind === undefined || out.isLike020;
+        const hasType = isDetailed || kind === undefined;
         const row = (name: string, type: string, release: string, ...more: string[]) => [
           name,
           ...(hasType ? [type] : []),
@@ -115,9 +115,7 @@ export const pluginCommands: CommandTable = {
           [...new Set(listed.filter((one) => one.type === type).map(({ name }) => name))],
         ]);
         const head = row('Name', 'Type', 'Version', 'Container', 'Deprecation Status');
-        await out.rows({ ...Object.fromEntries(names), details: listed }, head, rows, [
-          'Container',
-        ]);
+        await out.rows({ ...Object.fromEntries(names), details: listed }, head, rows);
       },
     }),
   },
@@ -132,9 +130,8 @@ export const pluginCommands: CommandTable = {
       failure: 'reading plugin named $2',
       request: (c, kind, name) => ['GET', pathOf(c, kind, name)],
       print({ out }, body: http.Envelope) {
-        if (out.isLike020) return out.envelope(body);
         const data = { deprecation_status: '', oci_image: '', runtime: '', ...body.data };
-        return out.data({ ...body, data }, () => keyValues(sorted(data)));
+        return out.data(data, () => keyValues(sorted(data)));
       },
     }),
   },

@@ -43,7 +43,7 @@ export const versionCommand: CommandTable = {
         String(info?.[version]?.timestamp_installed),
         info?.[version]?.build_date || 'n/a',
       ]);
-      await c.out.rows(body, ['Version', 'Installation Time', 'Build Date'], rows, ['Build Date']);
+      await c.out.rows(body, ['Version', 'Installation Time', 'Build Date'], rows);
     },
   }),
 };

@@ -1,7 +1,6 @@
 import type { Source } from '../../api/doctor/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
-import { isLike020 } from '../input/compat.ts';
 import { Progress } from '../output/progress.ts';
 import { bestView } from '../requests/cluster-status.ts';
 
@@ -31,7 +30,6 @@ export function sourceOf(cli: Cli): Source {
     bestView: (first) => bestView(cli, first),
     alertRules: () => (prometheus === undefined ? undefined : rulesOf(prometheus)),
     progress: () => new Progress(cli),
-    isLike020: () => isLike020(cli.io),
   };
 }
 

@@ -3,7 +3,6 @@ import type { RequestOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
-import { isLike020 } from '../input/compat.ts';
 import { readRequiredLines, readSecretText } from '../input/secret-text.ts';
 import {
   archiveOf,
@@ -67,7 +66,6 @@ export async function toVault(cli: Cli, url: string, path = ''): Promise<number>
       `Cannot use the other vault (status ${status}): check the token and the namespace, and use the address of its active node`,
     );
   const overwrites = options.flag('overwrite');
-  const updatesSecrets = isLike020(io);
   const accepted = new Set(options.list('accept-policy').map((name) => name.toLowerCase()));
   const findings = await exporting(cli, { path, to: 'vault', recipient: url }, (common) =>
     exportToVault({
@@ -76,7 +74,6 @@ export async function toVault(cli: Cli, url: string, path = ''): Promise<number>
       targetNamespace,
       isVerifying,
       overwrites,
-      updatesSecrets,
       accepted,
     }),
   );

@@ -54,7 +54,6 @@ export async function generateRoot(c: VaultCall<RootFlag>): Promise<void> {
 
 async function printRootAttempt(c: VaultCall, status: http.Ceremony): Promise<void> {
   if (await c.out.field(status)) return;
-  const { isLike020 } = c.out;
   const table = keyValues({
     Nonce: status.nonce,
     Started: status.started,
@@ -62,9 +61,9 @@ async function printRootAttempt(c: VaultCall, status: http.Ceremony): Promise<vo
     Complete: status.complete,
     ...(status.encoded_token ? { 'Encoded Token': status.encoded_token } : {}),
     ...(status.otp ? { OTP: status.otp } : {}),
-    ...(status.otp_length || isLike020 ? { 'OTP Length': status.otp_length } : {}),
+    ...(status.otp_length ? { 'OTP Length': status.otp_length } : {}),
   });
-  await c.out.print(status, () => (isLike020 ? table : withoutHead(table)));
+  await c.out.print(status, () => withoutHead(table));
 }
 
 /** Runs `operator rekey`, which starts the creation of new key shares and submits old ones until there are enough. */
@@ -108,25 +107,11 @@ type Rekey = http.Ceremony & {
 
 async function printRekeyAttempt(c: VaultCall, status: Rekey, table = rekeyTable): Promise<void> {
   if (await c.out.field(status)) return;
-  await c.out.print({ verification_nonce: '', ...status }, () =>
-    c.out.isLike020 ? rekeyTable020(status) : table(status),
-  );
+  await c.out.print({ verification_nonce: '', ...status }, () => table(status));
 }
 
 function keyLines({ keys_base64: keys }: Rekey): string {
   return (keys ?? []).map((key, at) => `Key ${at + 1}: ${key}\n`).join('');
-}
-
-function rekeyTable020(status: Rekey): string {
-  const progress = keyValues({
-    Nonce: status.nonce,
-    Started: status.started,
-    Complete: status.complete ?? false,
-    'Rekey Progress': `${status.progress}/${status.required ?? status.t}`,
-    'New Shares': status.n,
-    'New Threshold': status.t,
-  });
-  return keyLines(status) || progress;
 }
 
 function rekeyTable(status: Rekey): string {

@@ -41,7 +41,7 @@ export async function getSecret(c: VaultCall<'mount' | 'version' | 'field'>): Pr
   if (await c.out.field(field === 'data' && data && !('data' in data) ? { data } : data)) return;
   await c.out.sections(body, {
     ...(metadata && { 'Secret Path': `${at}\n`, Metadata: keyValues(sorted(metadata)) }),
-    ...(data && { Data: c.out.keyValues(sorted(data)) }),
+    ...(data && { Data: keyValues(sorted(data)) }),
   });
 }
 
@@ -104,7 +104,6 @@ export async function rollBack(c: VaultCall<'mount' | 'version'>): Promise<void>
   const { data } = (await c.api.getData<http.KvSecret>(`${at}?version=${version}`)) ?? {};
   if (data == null) throw noValue(c, at);
   const options = { cas: current?.metadata?.version };
-  if (c.out.isLike020) return await writeSecret(c, secret, 'PUT', { data, options });
   await c.out.envelope(await c.api.fetch('PUT', at, { data, options }));
 }
 

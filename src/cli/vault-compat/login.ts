@@ -66,7 +66,7 @@ export async function login(
   }
   if (options.flag('no-print') || (await out.fieldOf(body))) return;
   await out.print(
-    { ...body, ...documentOf(body) },
+    documentOf(body),
     () => `${isStored ? LOGGED_IN : ''}${keyValues(quoted(fieldsOf(body)))}`,
   );
 }

@@ -2,7 +2,7 @@ import type { Payload } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
 import { required } from './failures.ts';
 import type { VaultCall } from './form.ts';
-import { formatSeconds, goText } from './printer.ts';
+import { goText } from './printer.ts';
 
 type Mount = http.Mount & Payload & { readonly config?: Payload };
 type Columns = Readonly<Record<string, (mount: Mount) => unknown>>;
@@ -17,22 +17,15 @@ const REPLICATION: Columns = {
     local && !inert_flags?.includes('local') ? 'local' : 'replicated',
 };
 const VERSION: Columns = { Version: (mount) => mount['plugin_version'] };
-const DETAILS_020: Columns = {
-  ...BRIEF,
-  UUID: ({ uuid }) => uuid,
-  'Default TTL': ({ config }) => formatSeconds(config?.default_lease_ttl ?? 0),
-};
 
 export async function listEngines(c: VaultCall<'detailed'>): Promise<void> {
-  const columns = c.options.flag('detailed')
-    ? details(c, 'Force No Cache', 'force_no_cache')
-    : BRIEF;
+  const columns = c.options.flag('detailed') ? details('Force No Cache', 'force_no_cache') : BRIEF;
   await printMounts(c, await mountsAt(c, 'sys/mounts'), columns);
 }
 
 export async function listAuthMethods(c: VaultCall<'detailed'>): Promise<void> {
-  const brief = c.out.isLike020 ? BRIEF : { ...BRIEF, ...VERSION };
-  const columns = c.options.flag('detailed') ? details(c, 'Token Type', 'token_type') : brief;
+  const brief = { ...BRIEF, ...VERSION };
+  const columns = c.options.flag('detailed') ? details('Token Type', 'token_type') : brief;
   await printMounts(c, await mountsAt(c, 'sys/auth'), columns);
 }
 
@@ -42,16 +35,12 @@ export async function listAuditDevices(c: VaultCall<'detailed'>): Promise<void> 
     Object.entries(options ?? {})
       .map((pair) => pair.join('='))
       .join(' ');
-  const more: Columns = c.out.isLike020
-    ? { Options: ({ options }) => JSON.stringify(options) }
-    : { ...REPLICATION, Options };
-  const columns = c.options.flag('detailed') ? { ...brief, ...more } : brief;
+  const columns = c.options.flag('detailed') ? { ...brief, ...REPLICATION, Options } : brief;
   await printMounts(c, await mountsAt(c, 'sys/audit'), columns);
 }
 
 /** Engines and auth methods differ in one column. */
-function details({ out }: VaultCall, title: string, setting: string): Columns {
-  if (out.isLike020) return DETAILS_020;
+function details(title: string, setting: string): Columns {
   const ttl = (name: string) => (mount: Mount) =>
     ['system', 'cubbyhole'].includes(mount.type) ? '' : mount.config?.[name] || 'system';
   return {

@@ -1,5 +1,4 @@
-// These commands print other JSON than the server sends. The response's own members stay beside Vault's, because
-// earlier releases printed them.
+// These commands print other JSON than the server sends, as Vault's do.
 import type { Payload } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
 import { usageError } from '../errors/usage.ts';
@@ -17,7 +16,6 @@ export async function keyStatus(c: VaultCall): Promise<void> {
 export async function rotateKey(c: VaultCall): Promise<void> {
   await c.api.send('PUT', 'sys/rotate');
   c.out.done('Success! Rotated key');
-  if (c.out.isLike020) return;
   c.out.done('');
   // The rotation has succeeded, even if the token may not read the status.
   const body = await c.api.get('sys/key-status').catch(() => undefined);
@@ -25,19 +23,19 @@ export async function rotateKey(c: VaultCall): Promise<void> {
 }
 
 function printKeyStatus(c: VaultCall, body: http.Envelope): Promise<void> {
-  const { term, install_time, encryptions } = required(body.data);
+  const data = required(body.data);
+  const { term, install_time, encryptions } = data;
   const time = new Date(textOf(install_time)).toUTCString();
   const rows = {
     'Key Term': term,
     'Install Time': time.replace(/^\w+, (\d+ \w+ )\d\d(\d\d \d+:\d+).*/, '$1$2 UTC'),
     'Encryption Count': encryptions,
   };
-  return c.out.data(body, () => withoutHead(keyValues(rows)));
+  return c.out.data(data, () => withoutHead(keyValues(rows)));
 }
 
 export async function autopilotConfig(c: VaultCall): Promise<void> {
   const body = await c.api.fetch('GET', `${AUTOPILOT}/configuration`);
-  if (c.out.isLike020) return await c.out.envelope(body);
   const data = { disable_upgrade_migration: false, ...body.data };
   const rows = labelled(data, [
     'Cleanup Dead Servers',
@@ -48,7 +46,7 @@ export async function autopilotConfig(c: VaultCall): Promise<void> {
     'Max Trailing Logs',
     'Disable Upgrade Migration',
   ]);
-  await c.out.data({ ...body, data }, () => keyValues(rows));
+  await c.out.data(data, () => keyValues(rows));
 }
 
 type State = Payload & {
@@ -62,7 +60,6 @@ const OF_SERVER = ['Name', 'Address', 'Status', 'Node Status', 'Healthy', 'Last 
 
 export async function autopilotState(c: VaultCall): Promise<void> {
   const body = await c.api.fetch<http.Envelope<State>>('GET', `${AUTOPILOT}/state`);
-  if (c.out.isLike020) return await c.out.envelope(body);
   const state = required(body.data);
   if (await c.out.field(state)) return;
   const servers = Object.entries(state.servers ?? {});
@@ -80,7 +77,7 @@ export async function autopilotState(c: VaultCall): Promise<void> {
     ...servers.flatMap(([id, server]) => [`   ${id}`, ...pairs(server, OF_SERVER, '      ')]),
   ];
   const Servers = Object.fromEntries(servers.map(([id, server]) => [id, withGoNames(server)]));
-  const document = { ...documentOf(body), ...withGoNames(state), Servers };
+  const document = { ...withGoNames(state), Servers };
   await c.out.print(document, () => safeForTerminal(`${lines.join('\n')}\n`));
 }
 

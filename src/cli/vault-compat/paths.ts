@@ -23,8 +23,7 @@ export async function writeAt(
   const { status, body } = await c.api.send(method, path, await dataOfArgs(c));
   if (status === 404) throw noValue(c, path, body);
   if (body !== undefined) await c.out.envelope(body);
-  else if (!c.options.has('field') || c.out.isLike020)
-    c.out.done(`Success! Data written to: ${path}`);
+  else if (!c.options.has('field')) c.out.done(`Success! Data written to: ${path}`);
 }
 
 interface Listing {

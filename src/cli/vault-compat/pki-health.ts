@@ -12,16 +12,6 @@ const CODES = { ok: 1, informational: 2, warning: 3, critical: 4, insufficient_p
 /** The lowest code that fails the command, by `-return-indicator`. */
 const FAILING: Readonly<Record<string, number>> = { ...CODES, permission: 5 };
 
-/** 0.2.0 had the same limits for all issuers, and did not check CRLs. */
-const CONFIG_020 = {
-  ca_validity_period: {
-    root_expiry_critical: '30d',
-    intermediate_expiry_warning: '365d',
-    intermediate_expiry_informational: '730d',
-  },
-  crl_validity_period: { enabled: false },
-};
-
 type Row = { status_code: number; status: keyof typeof CODES; endpoint: string; message: string };
 type HealthCall = VaultCall<'list' | 'health-config' | 'default-disabled' | 'return-indicator'>;
 
@@ -47,12 +37,11 @@ export async function checkHealth(c: HealthCall, mount: string): Promise<number 
       for await (const { status, endpoint, message } of run(read, setting))
         rows.push(rowOf(status, `${mount}/${endpoint}`, message));
     } catch (error) {
-      if (!(error instanceof Refused) || error.status !== 403 || c.out.isLike020) throw error;
+      if (!(error instanceof Refused) || error.status !== 403) throw error;
       rows.push(rowOf('insufficient_permissions', error.path, 'The token may not read this.'));
     }
   }
-  if (c.out.isLike020) await printLike020(c, results);
-  else await c.out.print(results, () => Object.entries(results).map(sectionOf).join('\n\n'));
+  await c.out.print(results, () => Object.entries(results).map(sectionOf).join('\n\n'));
   const codes = Object.values(results).flatMap((rows) => rows.map((row) => row.status_code));
   const lowest = FAILING[c.options.text('return-indicator')?.toLowerCase() ?? ''];
   return Math.max(0, ...codes.filter((code) => code >= (lowest ?? CODES.informational)));
@@ -62,25 +51,15 @@ function rowOf(status: Row['status'], path: string, message: string): Row {
   return { status_code: CODES[status], status, endpoint: `/${path}`, message };
 }
 
-function printLike020({ out }: HealthCall, results: Record<string, Row[]>): Promise<void> {
-  const checks = Object.entries(results).filter(([, rows]) => rows.length > 0);
-  const all = checks.flatMap(([check, rows]) => rows.map((row) => ({ check, ...row })));
-  const endpoints = [...new Set(all.map(({ endpoint }) => endpoint))];
-  const byEndpoint = endpoints.flatMap((one) => all.filter(({ endpoint }) => endpoint === one));
-  const head = ['check', 'status', 'endpoint', 'message'] as const;
-  const cells = byEndpoint.map((row) => head.map((name) => row[name]));
-  return out.rows(Object.fromEntries(checks), head, cells);
-}
-
 function sectionOf([name, rows]: [string, Row[]]): string {
   const cells = rows.map(({ status, endpoint, message }) => [status, endpoint, message]);
   return renderTable([name], []) + renderTable(['status', 'endpoint', 'message'], cells);
 }
 
 /** @throws StrongroomError `cli.usage` also for an unknown check or setting, which would seem to have passed. */
-function readConfig({ options, out }: HealthCall): Readonly<Record<string, Payload | null>> {
+function readConfig({ options }: HealthCall): Readonly<Record<string, Payload | null>> {
   const file = options.text('health-config');
-  if (file === undefined) return out.isLike020 ? CONFIG_020 : {};
+  if (file === undefined) return {};
   const text = readTextFile(file);
   let config: Record<string, Payload | null>;
   try {

@@ -2,7 +2,6 @@ import { type Payload, plainNumber, stringifyExactly } from '../../lib/index.ts'
 import type { http } from '../../lib/wire/index.ts';
 import type { Invocation } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
-import { isLike020 } from '../input/compat.ts';
 import type { Options } from '../input/options.ts';
 import type { CliIo } from '../io.ts';
 import { leaseFields, wrappingFields } from '../output/envelope-fields.ts';
@@ -11,13 +10,10 @@ import { renderSection, renderTable } from '../output/table.ts';
 
 /** Prints responses like `vault`: a table for people, the whole response for programs, or one field. */
 export class Printer {
-  /** Whether the output is that of 0.2.0, where it differs from Vault's. */
-  readonly isLike020: boolean;
   readonly #io: CliIo;
   readonly #options: Options;
 
   constructor({ io, options }: Invocation) {
-    this.isLike020 = isLike020(io);
     this.#io = io;
     this.#options = options;
   }
@@ -59,32 +55,24 @@ export class Printer {
     if (this.isTable) this.warn(response.warnings);
     const { auth, wrap_info, lease_duration: seconds = 0 } = response;
     const refresh = seconds > 0 ? { refresh_interval: formatSeconds(seconds) } : {};
-    const wrapping = wrap_info && (this.isLike020 ? fields : wrappingRows(fields));
+    const wrapping = wrap_info && wrappingRows(fields);
     const rows = {
       ...(leaseFields(response, formatSeconds) ?? refresh),
       ...(auth ? quoted(fields) : (wrapping ?? sorted(fields))),
     };
     await this.print(documentOf(response), () =>
-      Object.keys(rows).length === 0 ? '' : this.keyValues(rows),
+      Object.keys(rows).length === 0 ? '' : keyValues(rows),
     );
   }
 
-  /** Prints a response whose data `vault` prints without the envelope. Earlier releases printed that, so it stays. */
-  async data(response: http.Envelope, table: () => string): Promise<void> {
-    if (this.isLike020) return await this.envelope(response);
-    const data = response.data ?? {};
-    if (await this.field(data)) return;
-    await this.print({ ...documentOf(response), ...data }, table);
-  }
-
-  /** Formats the fields of a secret or another response. */
-  keyValues(entries: Payload): string {
-    return keyValues(entries, this.isLike020 ? DURATION_020 : DURATION);
+  /** Prints data that `vault` prints without their envelope. */
+  async data(data: Payload, table: () => string): Promise<void> {
+    if (!(await this.field(data))) await this.print(data, table);
   }
 
   /** Like `field`, for a whole response. */
   fieldOf(response: http.Envelope): Promise<boolean> {
-    return this.field({ ...rawFieldsOf(response), ...(this.isLike020 && fieldsOf(response)) });
+    return this.field(rawFieldsOf(response));
   }
 
   warn(warnings: readonly string[] | null | undefined): void {
@@ -102,8 +90,7 @@ export class Printer {
       throw usageError(`Field "${name}" not present in secret`);
     if (this.isTable) {
       printValue(this.#io, typeof value === 'string' ? value : goText(value));
-    } else if (this.#format === 'json' && !this.isLike020)
-      printValue(this.#io, stringifyExactly(value, 2));
+    } else if (this.#format === 'json') printValue(this.#io, stringifyExactly(value, 2));
     else await this.print(value, () => '');
     return true;
   }
@@ -114,8 +101,7 @@ export class Printer {
     const known = isDetailed ? response.data?.key_info : undefined;
     const columns = keys.flatMap((key) => Object.keys(known?.[key] ?? {}));
     const head = [...new Set(columns)].sort();
-    const details = this.isLike020 ? (known ?? keys) : { ...known, ...documentOf(response) };
-    await this.print(isDetailed ? details : keys, () =>
+    await this.print(isDetailed ? documentOf(response) : keys, () =>
       renderTable(
         ['Keys', ...head],
         keys.map((key) => [key, ...head.map((name) => goText(known?.[key]?.[name] ?? ''))]),
@@ -123,16 +109,8 @@ export class Printer {
     );
   }
 
-  /** @param added the columns that 0.2.0 did not have. */
-  async rows(
-    document: unknown,
-    head: readonly string[],
-    rows: readonly (readonly string[])[],
-    added: readonly string[] = [],
-  ) {
-    const shown = (row: readonly string[]) =>
-      this.isLike020 ? row.filter((_, at) => !added.includes(head[at] ?? '')) : row;
-    await this.print(document, () => renderTable(shown(head), rows.map(shown)));
+  async rows(document: unknown, head: readonly string[], rows: readonly (readonly string[])[]) {
+    await this.print(document, () => renderTable(head, rows));
   }
 
   /** Prints a response for programs, or sections with titles for people. */
@@ -159,12 +137,12 @@ export function quoted(data: Payload): Payload {
   return Object.fromEntries(entries);
 }
 
-export function keyValues(entries: Payload, durations = DURATION): string {
+export function keyValues(entries: Payload): string {
   const rows = Object.entries(entries).map(([name, input]) => {
     const value = plainNumber(input);
     return [
       name,
-      durations.test(name) && typeof value === 'number' ? formatSeconds(value) : goText(input),
+      DURATION.test(name) && typeof value === 'number' ? formatSeconds(value) : goText(input),
     ];
   });
   return renderTable(['Key', 'Value'], rows, 'kept');
@@ -184,7 +162,6 @@ function wrappingRows(fields: Payload): Payload {
 
 /** Fields in which `vault` prints a number of seconds as a duration. */
 const DURATION = /^(?:.+_)?(?:ttl|period|duration)$|^(?:lease|ttl)_max$/;
-const DURATION_020 = /^(?:.+_)?(?:ttl|period)$|^(?:lease|ttl)_max$/;
 
 /** Formats a value like Go does for an unknown type. */
 export function goText(input: unknown): string {

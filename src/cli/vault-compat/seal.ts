@@ -41,7 +41,6 @@ export async function vaultStatus(c: VaultCall): Promise<number> {
 
 /** A server that is sealed, or has only just been unsealed, may refuse this request. */
 async function leaderIfKnown(c: VaultCall): Promise<Leader | undefined> {
-  if (c.out.isLike020) return undefined;
   return await c.api.get<Leader>('sys/leader').catch(() => undefined);
 }
 
@@ -65,8 +64,8 @@ async function printSeal(c: VaultCall, seal: http.SealStatus, leader: Leader = {
       ...(seal.cluster_name ? { 'Cluster Name': seal.cluster_name } : {}),
       ...(seal.cluster_id ? { 'Cluster ID': seal.cluster_id } : {}),
       'HA Enabled': isCluster ?? false,
-      ...(isCluster && !seal.sealed ? leaderRows(c, leader) : {}),
-      ...(committed && !c.out.isLike020
+      ...(isCluster && !seal.sealed ? leaderRows(leader) : {}),
+      ...(committed
         ? { 'Raft Committed Index': committed, 'Raft Applied Index': leader.raft_applied_index }
         : {}),
       ...(seal.warnings ? { Warnings: seal.warnings.join('; ') } : {}),
@@ -74,12 +73,7 @@ async function printSeal(c: VaultCall, seal: http.SealStatus, leader: Leader = {
   );
 }
 
-function leaderRows({ out }: VaultCall, leader: Leader): object {
-  if (out.isLike020)
-    return {
-      'HA Mode': leader.is_self ? 'active' : 'standby',
-      'Active Node Address': leader.leader_address,
-    };
+function leaderRows(leader: Leader): object {
   const cluster = { 'HA Cluster': leader.leader_cluster_address };
   if (leader.is_self)
     return { ...cluster, 'HA Mode': 'active', 'Active Since': leader.active_time };
@@ -95,7 +89,7 @@ export async function vaultInit(c: VaultCall<InitFlag>): Promise<number | void> 
   const { options, api, out } = c;
   if (options.flag('status')) {
     const { initialized } = await api.fetch<http.SealStatus>('GET', 'sys/init');
-    await out.print({ Initialized: initialized, initialized }, () =>
+    await out.print({ Initialized: initialized }, () =>
       initialized ? 'Vault is initialized\n' : 'Vault is not initialized\n',
     );
     return initialized ? 0 : 2;
@@ -132,10 +126,9 @@ export async function vaultInit(c: VaultCall<InitFlag>): Promise<number | void> 
   });
 }
 
-export async function vaultUnseal(c: VaultCall<'reset'>): Promise<number> {
+export async function vaultUnseal(c: VaultCall<'reset'>): Promise<void> {
   const reset = c.options.flag('reset');
   const body = reset ? { reset } : { key: (await hiddenArgument(c, 'Unseal Key')).trim() };
   const seal = await c.api.fetch<http.SealStatus>('PUT', 'sys/unseal', body);
   await printSeal(c, seal, await leaderIfKnown(c));
-  return c.out.isLike020 && reset && seal.sealed ? 2 : 0;
 }

@@ -99,8 +99,8 @@ describe('export to-vault', { timeout: 240_000 }, () => {
     expect((await target.api.send('GET secret/data/team/deleted')).status).toBe(404);
   });
 
-  it('appends a version despite other custom metadata, which follow only with STRONGROOM_COMPAT', async () => {
-    const run = (variables = {}) => source.run(command('secret/tagged'), undefined, variables);
+  it('appends a version despite other custom metadata, which stay as they are', async () => {
+    const run = () => source.run(command('secret/tagged'));
     for (const n of ['1', '2']) {
       await source.api.write('secret/data/tagged/a', { data: { n } });
       await source.api.write('secret/metadata/tagged/a', { custom_metadata: { n } });
@@ -111,23 +111,10 @@ describe('export to-vault', { timeout: 240_000 }, () => {
       data: { n: '2' },
       metadata: { custom_metadata: { n: '1' } },
     });
-    expect((await run({ STRONGROOM_COMPAT: '0.2.0' })).status).toBe(0);
-    expect((await read()).metadata.custom_metadata).toEqual({ n: '2' });
 
     await target.api.write('secret/data/tagged/a', { data: { n: 'own' } });
-    expect((await run({ STRONGROOM_COMPAT: '0.2.0' })).status).toBe(2);
+    expect((await run()).status).toBe(2);
     expect((await read()).data).toEqual({ n: 'own' });
-  });
-
-  it("does not destroy the target's own version with STRONGROOM_COMPAT", async () => {
-    for (const [side, { api }] of [source, target].entries())
-      for (const n of ['same', side]) await api.write('secret/data/own/a', { data: { n } });
-    await source.api.write('secret/destroy/own/a', { versions: [2] });
-    const env = { STRONGROOM_COMPAT: '0.2.0' };
-    expect((await source.run(command('secret/own'), undefined, env)).status).toBe(0);
-    expect((await target.api.send('GET secret/data/own/a')).status).toBe(404);
-    await target.api.write('secret/undelete/own/a', { versions: [2] });
-    expect((await target.api.read('secret/data/own/a')).data).toEqual({ n: 1 });
   });
 
   it("resumes under a limit that it has raised, but leaves the target's own", async () => {

@@ -51,9 +51,11 @@ describe.runIf(softHsmInstalled)('random policies, roles, settings and commands'
     async (release) => {
       const found = await differencesFrom(release, seed, {
         root: '.',
-        runOne: inProcess(release === '0b370333e' ? { STRONGROOM_COMPAT: '0.2.0' } : {}),
+        runOne: inProcess({}),
       });
-      expect(withoutExceptions(release, found)).toEqual([]);
+      // Only the scripts of the last release must keep working.
+      const promised = found.filter((line) => release === lastRelease || !line.startsWith('upgraded commands |'));
+      expect(withoutExceptions(release, promised)).toEqual([]);
     },
   );
 

@@ -59,7 +59,7 @@ export const membersCommands: CommandTable = {
         ]);
         const head = ['Host Name', 'API Address', 'Cluster Address', 'Active Node', 'Version'];
         const more = ['Upgrade Version', 'Redundancy Zone', 'Last Echo'];
-        await c.out.rows({ ...body, Nodes: nodes }, [...head, ...more], rows, more);
+        await c.out.rows({ Nodes: nodes }, [...head, ...more], rows);
       },
     }),
   },
@@ -239,8 +239,7 @@ function createJoinToken(cli: Cli, name: string) {
     region: options.text('node-region') ?? options.text('region') ?? '',
     ttlMs: options.number('ttl') ?? 0,
     name,
-    // `hosts` is sent only if needed, because a server of the first release rejects unknown fields.
-    ...(hosts.length === 0 ? {} : { hosts }),
+    hosts,
   });
 }
 

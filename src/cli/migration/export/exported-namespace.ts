@@ -34,8 +34,6 @@ export interface ExportOptions {
   readonly home: string;
   /** The id of the custodians' consent. Without it, no protected key leaves. */
   readonly consent: string | undefined;
-  /** Whether a secret with the same history in another vault also gets the source's metadata and deletions. */
-  readonly updatesSecrets?: boolean;
   readonly findings: Findings;
   readonly signal: AbortSignal;
 }

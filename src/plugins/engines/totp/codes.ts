@@ -55,10 +55,7 @@ export function checkCode(): Operation {
         const { form: own, skew, usedUntilMs } = stored;
         if (code === '') throw invalidRequest('code is missing');
         // Programs pass on whatever their user has typed. It can't be a guess, so it isn't counted.
-        if (!/^\d+$/.test(code) || code.length !== own.digits) {
-          if (c.mount.options['compat'] !== '0.2.0') return { valid: false };
-          throw invalidRequest(`The code must be ${own.digits} digits`);
-        }
+        if (!/^\d+$/.test(code) || code.length !== own.digits) return { valid: false };
         const isRested = c.nowMs - stored.wrongSinceMs >= own.periodMs;
         const wrong = isRested ? 0 : stored.wrong;
         if (wrong >= WRONG_MAX) throw tooManyWrong();

@@ -70,16 +70,6 @@ it('the cut-over repeats what is missing, and passes over it only if it is told 
   expect((await to.run(['import', 'cut-over', '--yes', '--accept-missing'])).status).toBe(0);
 });
 
-it('the cut-over accepts an incomplete import with STRONGROOM_COMPAT', async () => {
-  await using own = await startMovingIn();
-  expect((await own.bring(entries)).faults).not.toEqual([]);
-  const env = { STRONGROOM_COMPAT: '0.2.0' };
-  expect(await own.run(['import', 'cut-over', '--yes'], '', env)).toMatchObject({
-    status: 0,
-    err: expect.stringContaining('pki/roles/wrong'),
-  });
-});
-
 it('secret/ makes way for another engine only while nobody has tuned it', async () => {
   const other = entriesOf({ totp: {} }).set('core/cluster/local/info', '{"id":"other"}');
   other.set('core/mounts', String(other.get('core/mounts')).replace('totp/', 'secret/'));

@@ -38,7 +38,7 @@ export const OF_SERVERS: readonly Known[] = [
 /** Vault's command line ("-") and ours ("+"), both against Strongroom. */
 // biome-ignore format: one difference in each row
 export const OF_COMMAND_LINES: readonly Known[] = [
-  ['The members of earlier releases stay', /-format=/, /^\+ >/],
+  ['More members break no script', /-format=/, /^\+ >/],
   ['Each program has its own version', /^version$/, /Vault v/],
   ['Advice and progress are in our words', /^(?:operator init -key|operator rekey.*KEY2|transit import)/, /^. (?!exit |Code: |Success|.*RANDOM)[^|]*$/],
   ['The reason is on standard error', /^token renew -increment=20h/, /^- Token renewal/],

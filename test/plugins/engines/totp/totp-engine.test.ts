@@ -151,11 +151,3 @@ it.each([
   });
   expect((await http.ask('GET /v1/totp/keys/refused')).status).toBe(404);
 });
-
-it('a mount with compat=0.2.0 refuses a malformed code', async () => {
-  await http.ask('POST /v1/sys/mounts/older', { type: 'totp' });
-  await http.ask('POST /v1/sys/mounts/older/tune', { options: { compat: '0.2.0' } });
-  await http.ask('POST /v1/older/keys/a', { generate: true, issuer: 'a', account_name: 'a' });
-  const { status, text } = await http.ask('POST /v1/older/code/a', { code: '123' });
-  expect([status, text]).toEqual([400, expect.stringContaining('must be 6 digits')]);
-});

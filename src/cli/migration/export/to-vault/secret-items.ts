@@ -77,16 +77,14 @@ async function continuation(plan: Plan, mount: string, name: string): Promise<Co
   const after = lastOf(inTarget);
   const last = lastOf(inSource);
   const known = { metadata, after, surplus };
-  const kind = source.options.updatesSecrets === true ? 'behind' : 'different';
-  const changing = (why: string): Continuation => ({ ...known, difference: { kind, why } });
+  const changing = (why: string): Continuation => ({ ...known, difference: different(why) });
   if (surplus.length > 0)
     return changing(`its version ${surplus.join(', ')} is deleted only in the source`);
   if (await isInterrupted(plan, mount, metadata, stored))
     return { ...known, difference: { kind: 'behind', why: 'its export was interrupted' } };
   const fields = differingFields(settingsOf(metadata), stored);
   // Custom metadata hold no version back, but settings do, because they decide how long it is readable.
-  const isPartial =
-    fields.join() === 'custom_metadata' && after < last && kind === 'different' && !plan.overwrites;
+  const isPartial = fields.join() === 'custom_metadata' && after < last && !plan.overwrites;
   if (fields.length > 0 && !isPartial) return changing('its metadata differ');
   if (after === last) return { ...known, difference: undefined };
   const why = `its version ${last} is missing there`;

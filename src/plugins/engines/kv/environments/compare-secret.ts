@@ -22,7 +22,7 @@ export async function compareSecret(
   c: ReadContext,
   environments: readonly Environment[],
   name: string,
-  { namesOnly, markedOptional }: { readonly namesOnly: boolean; readonly markedOptional: boolean },
+  { namesOnly }: { readonly namesOnly: boolean },
 ) {
   const seen: Seen[] = [];
   for (const environment of environments) {
@@ -43,12 +43,9 @@ export async function compareSecret(
       ...(secret?.links?.problems.keys() ?? []),
     ]),
   );
-  const isListed = matcherOf(
+  const isOptional = matcherOf(
     seen.flatMap((secret) => marksIn(secret?.record?.customMetadata[OPTIONAL_FIELDS])),
   );
-  const isOptional = (field: string) =>
-    isListed(field) ||
-    (markedOptional && seen.every((secret) => !secret?.fields.has(field) || secret.owns(field)));
   const fields = [...names]
     .sort(byText)
     .map((field) => compareField(seen, field, { namesOnly, isOptional: isOptional(field) }));

@@ -50,11 +50,6 @@ export const diffRequest = {
       'Folders such as "secret/shop/dev/", or secrets. A single folder stands for the folders in it, or else its secrets',
   },
   namesOnly: { type: 'bool', about: 'Only check that each has the same fields' },
-  markedOptional: {
-    type: 'bool',
-    about:
-      'Environments may lack a field if all that have it list it in `environment_fields`, as in 0.2.0',
-  },
 } as const satisfies MessageSpec;
 
 export const diffResponse = {

@@ -62,16 +62,6 @@ describe('kv.diff', () => {
     expect(rows(await diff('own/'))).toEqual(['DB_URL A B missing missing']);
   });
 
-  it('lets others lack a field with markedOptional, if all that have it mark it', async () => {
-    for (const name of ['dev', 'test']) await put(`lax/${name}`, { DEBUG: 'on' });
-    await put('lax/prod', {});
-    const lax = () => v.call('kv.diff', { paths: ['secret/lax/'], markedOptional: true });
-    await mark('lax/dev', 'DEBUG');
-    expect(rows(await lax())).toEqual(['DEBUG A A missing missing']);
-    await mark('lax/test', 'DEBUG');
-    expect(rows(await lax())).toEqual(['DEBUG A A missing own']);
-  });
-
   it('requires a marked field everywhere, unless it is optional', async () => {
     await put('only/dev', { DEBUG: 'on' });
     await put('only/prod', {});
