@@ -19,4 +19,3 @@ export {
   PLUGIN_FILE,
 } from './environments/processes/test-plugin.ts';
 export { wrongPinFor } from './environments/processes/wrong-pin.ts';
-export { repeatableLift } from './faults/seal.ts';

@@ -141,8 +141,7 @@ async function locate(
   const fitted = fitScenario(scenario, target);
   if (!isDry) await confirm(target, live.yes, console);
   await refuseConsent(fitted, target);
-  const faults = fitted.timeline.map(({ fault }) => fault);
-  return { scenario: fitted, ground: liveEnvironmentOf(target, faults), target, isDry };
+  return { scenario: fitted, ground: liveEnvironmentOf(target), target, isDry };
 }
 
 async function confirm(

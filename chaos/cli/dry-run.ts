@@ -23,7 +23,7 @@ export async function dryRun(
   const faults = timeline.map(({ fault }) => fault);
   const checks = [
     ...(await runChecks('token', tokenChecks(connection.admin, faults))),
-    ...(await checkNodes(connection, new Set(timeline.flatMap(needsOf)), faults)),
+    ...(await checkNodes(connection, new Set(timeline.flatMap(needsOf)))),
   ];
   const steps = timeline.map((step) => describeStep(step, connection));
   const stopIf = aborts.map(({ text }) => text);

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isRequestedBackup, type Random, sleep } from '../../src/lib/index.ts';
+import { type Random, sleep } from '../../src/lib/index.ts';
 import type { NodeProcess } from '../environments/processes/node-process.ts';
 import { pick } from '../operators/search-run.ts';
 import { calling, type DamageRun, saveSnapshot } from './damage-run.ts';
@@ -76,7 +76,7 @@ function backUp(turn: Turn): Promise<void> {
     const request = await call('cluster.makeBackup', {});
     for (let left = BACKUP_POLLS; left > 0; left--) {
       const { last } = await call('cluster.backups', {});
-      if (last !== undefined && isRequestedBackup(last, request)) return;
+      if (last !== undefined && last.attempt >= request.attempt) return;
       await sleep(turn.cluster.clock, POLL_MS, turn.signal);
     }
   });

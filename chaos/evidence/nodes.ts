@@ -1,17 +1,14 @@
-import { hasCode, sleep } from '../../src/lib/index.ts';
 import { type Observation, whyBehind } from '../environments/observation.ts';
 import { withElection } from './elections.ts';
 import {
   all,
   any,
-  CONFIRM_MS,
   confirmed,
   type FaultEvidence,
   finding,
   namesOf,
   type Observed,
   type Probe,
-  type Scene,
 } from './evidence.ts';
 import { NodeMetrics } from './readings.ts';
 
@@ -94,27 +91,9 @@ export const nodesRestarted: FaultEvidence = {
           `${node} still ran in the same process`,
         );
     };
-    // A node of an earlier release may not show its start time to this token.
-    const probes = nodes.map((node) =>
-      restarted(node).catch((error: unknown) => {
-        if (!hasCode(error, 'auth.permission-denied')) throw error;
-        return downWhileStopped(scene, node);
-      }),
-    );
-    return { during: all(await Promise.all(probes)), after: back(cluster, nodes) };
+    return { during: all(await Promise.all(nodes.map(restarted))), after: back(cluster, nodes) };
   },
 };
-
-/** The clue `stopped` names the node between its stop and its start. At other times, its silence has another cause. */
-function downWhileStopped({ cluster, clues }: Scene, node: string): Probe {
-  return async () => {
-    if (clues.get('stopped') !== node) return { seen: false, what: `${node} was not seen to stop` };
-    const first = await down(cluster, node)();
-    if (!first.seen) return first;
-    await sleep(cluster.clock, CONFIRM_MS);
-    return down(cluster, node)();
-  };
-}
 
 export const buildsChanged: FaultEvidence = {
   async watch({ cluster, nodes }) {

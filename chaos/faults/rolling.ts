@@ -43,9 +43,7 @@ export const rollingRestart = defineFault({
     await oneByOne(injection, async (node) => {
       injection.undo(`start ${node}`, () => processes.start(node));
       await stop(injection, node);
-      injection.clues?.set('stopped', node);
       await injection.lookNow?.();
-      injection.clues?.delete('stopped');
       await processes.start(node);
     });
   },

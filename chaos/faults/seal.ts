@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { errorMessage, hasCode, sleep } from '../../src/lib/index.ts';
+import { errorMessage, sleep } from '../../src/lib/index.ts';
 import type { VaultClient } from '../environments/environment.ts';
 import { nodeAddresses } from '../environments/node-addresses.ts';
 import { allSealed, keyChanged } from '../evidence/seals.ts';
@@ -100,7 +100,9 @@ export const seal = defineFault({
     let isSealed = true;
     undo('lift the seal', async () => {
       if (!isSealed) return;
-      await untilDone(cluster, repeatableLift(client));
+      await untilDone(cluster, () =>
+        client.call('seal.unseal', { auto: true }, { timeoutMs: CALL_MS }),
+      );
       await untilSeal({ cluster, client, addresses }, addresses.keys(), 'unsealed');
       isSealed = false;
       cluster.aftermath?.done(id);
@@ -126,24 +128,6 @@ async function untilDone(
       await sleep(cluster.clock, AGAIN_MS);
     }
   }
-}
-
-/**
- * Returns a call that lifts the seal, and may be repeated. An attempt can fail after its change was committed, for
- * example if the leader changes. Release 0.3.0 then refuses the next one, because nothing is sealed by hand any more.
- */
-export function repeatableLift(client: Pick<VaultClient, 'call'>): () => Promise<void> {
-  let mayBeLifted = false;
-  return async () => {
-    try {
-      await client.call('seal.unseal', { auto: true }, { timeoutMs: CALL_MS });
-    } catch (error) {
-      const isNotSealed = hasCode(error, 'request.invalid');
-      if (isNotSealed && mayBeLifted) return;
-      mayBeLifted ||= !isNotSealed;
-      throw error;
-    }
-  };
 }
 
 export interface SealView {

@@ -96,7 +96,6 @@ export { guessCosts } from './guess-costs.ts';
 export { homePath } from './home-path.ts';
 export { inTurns } from './in-turns.ts';
 export { InvariantError, invariant, unreachable } from './invariant.ts';
-export { isRequestedBackup } from './is-requested-backup.ts';
 export { jsonFault } from './json-fault.ts';
 export { JSON_STRING, scanJson } from './json-scanner.ts';
 export { KeyedMutex } from './keyed-mutex.ts';

@@ -664,16 +664,6 @@ describe('habits of Vault users', () => {
     expect(removed.calls).toEqual([['cluster.remove', { node: 3 }]]);
   });
 
-  it('reports a member as ok only if it is unsealed, also for a node of the first release', async () => {
-    const member = { node: 1, name: 'a', healthy: true, reason: '' };
-    const listed = async (sealState: string) => {
-      const answers = { 'cluster.status': { members: [{ ...member, sealState }] } };
-      return (await run(['operator', 'members', 'list'], answers)).out;
-    };
-    expect(await listed('unsealed')).toMatch(/ ok$/m);
-    expect(await listed('waiting')).toMatch(/ seal is waiting$/m);
-  });
-
   it('shows whether the vault is initialised, and the epoch of its keyring', async () => {
     const asked = (initialized: boolean) =>
       run(['operator', 'init', '-status'], { 'seal.status': { ...status, initialized } });

@@ -196,7 +196,7 @@ it('recommends dual control without failing, and fails for a threshold of 1', as
   });
 });
 
-it('accepts the shares that an earlier release calls stale', async () => {
+it('accepts stale shares, which still work', async () => {
   const slots = [slot, { name: 'people', kind: 'shamir', health: 'stale' }];
   expect(await run(['doctor'], { ...sound, 'seal.status': { slots } })).toMatchObject({
     out: expect.stringMatching(/ok +An HSM protects the root key/),

@@ -493,7 +493,6 @@ describe('kv metadata get', () => {
     expect(await get({ inForce: { ...inForce, offlineTtlMs: 28_800_000 } })).toMatch(
       /^offline_ttl +8h \(of the mount\)$/m,
     );
-    // Older nodes don't return it.
     expect(await get({})).toMatch(/^max_versions +0$/m);
   });
 });

@@ -113,7 +113,7 @@ test('a later carry-forward succeeds, and names the undone grants that may have 
   expect(await doctor()).toEqual([]);
   await put('ana', 'token_policies=writer,guard,blocked');
   expect(await reopened()).toEqual(['bo']);
-  // A client of 0.3.0 fails on every group that is not carried.
+  // A caller that takes no steps gets no warnings.
   expect((await client.call('cluster.carryForward', { id })).groups).toEqual([]);
 });
 

@@ -6,12 +6,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import {
-  DiskSpace,
-  missingForFullDisk,
-  type NodeProcess,
-  repeatableLift,
-} from '../../chaos/index.ts';
+import { DiskSpace, missingForFullDisk, type NodeProcess } from '../../chaos/index.ts';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { hasCode } from '../../src/lib/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
@@ -178,7 +173,8 @@ test('once sealing has returned, no process of any node answers, and a worker th
   const everywhere = () => cluster.nodes.flatMap((node) => clientsOf(cluster, node));
   const untilServed = (clients: Clients) =>
     expect.poll(() => statusesOf(clients, read)).toEqual([200]);
-  const unseal = () => insist(repeatableLift(client), 'the seal is lifted');
+  const unseal = () =>
+    insist(() => client.call('seal.unseal', { auto: true }), 'the seal is lifted');
 
   for (const node of cluster.nodes) {
     await untilServed(everywhere());

@@ -1,8 +1,8 @@
 import type { StrongroomClient } from '../../../src/client/index.ts';
 import { hasCode, StrongroomError } from '../../../src/lib/index.ts';
 import type { VaultClient } from '../environment.ts';
+import { callOnly } from '../instruments.ts';
 import { clientOf, verifyTarget } from './live-client.ts';
-import { nodeCalls } from './node-calls.ts';
 import { KubernetesPlatform } from './platforms/kubernetes.ts';
 import type { Platform } from './platforms/platform.ts';
 import { systemdPlatform } from './platforms/systemd.ts';
@@ -40,7 +40,12 @@ export async function connectTo(written: Target): Promise<Connection> {
     const members = await verifyTarget(target, admin);
     const route = (one: (typeof members)[number]) => tunnels?.get(one.name) ?? one.apiAddress;
     const calls = new Map<string, VaultClient['call']>();
-    for (const one of members) calls.set(one.name, nodeCalls(admin, one, route(one)));
+    const client = Promise.resolve(admin);
+    for (const one of members)
+      calls.set(
+        one.name,
+        callOnly(() => client, route(one)),
+      );
     return {
       target,
       platform,

@@ -53,11 +53,7 @@ export class LiveCluster implements Cluster {
    * Verifies the cluster's identity and nodes, and creates the namespace.
    * @throws StrongroomError `cli.usage` if they differ from the target file; other errors come from the cluster.
    */
-  static async open(
-    target: Target,
-    options: StartOptions,
-    faults: readonly string[],
-  ): Promise<LiveCluster> {
+  static async open(target: Target, options: StartOptions): Promise<LiveCluster> {
     const connection = await connectTo(target);
     const namespace = await RunNamespace.choose(connection.admin).catch(async (error: unknown) => {
       await connection[Symbol.asyncDispose]();
@@ -65,7 +61,7 @@ export class LiveCluster implements Cluster {
     });
     const cluster = new LiveCluster(connection, options, namespace);
     try {
-      await cluster.#prepare(options.needs, faults);
+      await cluster.#prepare(options.needs);
       await cluster.#namespace.open();
       return cluster;
     } catch (error) {
@@ -153,8 +149,8 @@ export class LiveCluster implements Cluster {
     await this.#connection[Symbol.asyncDispose]();
   }
 
-  async #prepare(needs: ReadonlySet<Capability>, faults: readonly string[]): Promise<void> {
-    const checks = await checkNodes(this.#connection, needs, faults);
+  async #prepare(needs: ReadonlySet<Capability>): Promise<void> {
+    const checks = await checkNodes(this.#connection, needs);
     const problems = checks.flatMap(({ on, what, problem }) =>
       problem === undefined ? [] : [`${on}: cannot ${what}: ${problem}`],
     );

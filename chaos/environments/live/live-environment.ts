@@ -6,12 +6,8 @@ import type { Target } from './target.ts';
 /**
  * A running cluster that its operator has described. Without a target, it has the capabilities that any target could
  * have. `fitScenario` must adapt a scenario to the target first.
- * @param faults those of the scenario, so that a run is refused if it could not observe one.
  */
-export function liveEnvironmentOf(
-  target: Target | undefined,
-  faults: readonly string[] = [],
-): Environment {
+export function liveEnvironmentOf(target: Target | undefined): Environment {
   return {
     name: 'live',
     capabilities: target === undefined ? liveCapabilities : capabilitiesOf(target),
@@ -23,7 +19,7 @@ export function liveEnvironmentOf(
       ),
     start: (_shape, options) => {
       if (target === undefined) throw new Error('A running cluster has to be named');
-      return LiveCluster.open(target, options, faults);
+      return LiveCluster.open(target, options);
     },
   };
 }

@@ -22,13 +22,9 @@ export type CheckResult = {
 export async function checkNodes(
   connection: Connection,
   needs: ReadonlySet<Capability>,
-  faults: readonly string[],
 ): Promise<readonly CheckResult[]> {
   const results = connection.target.nodes.map(({ name }) =>
-    runChecks(name, [
-      ...checksOf(name, connection, needs),
-      ...evidenceChecks(name, connection, faults),
-    ]),
+    runChecks(name, checksOf(name, connection, needs)),
   );
   return (await Promise.all(results)).flat();
 }
@@ -45,16 +41,6 @@ export async function runChecks(
     results.push({ on, what, ...(problem === undefined ? {} : { problem }) });
   }
   return results;
-}
-
-/** Only `hsm-slow` has no evidence without metrics, which a node of an earlier release may not show to the token. */
-function evidenceChecks(
-  node: string,
-  { callAt }: Connection,
-  faults: readonly string[],
-): readonly Check[] {
-  const run = () => callAt(node)('cluster.statusMetrics', {});
-  return faults.includes('hsm-slow') ? [{ what: 'read the times of its HSM calls', run }] : [];
 }
 
 function checksOf(

@@ -129,11 +129,7 @@ export class RunNamespace {
 }
 
 export async function hasDualControl(admin: StrongroomClient): Promise<boolean> {
-  const status = await admin
-    .call('seal.getDualControl', {}, { timeoutMs: CALL_MS })
-    // Early releases have no dual control.
-    .catch(ignoring('request.unknown-operation'));
-  return status?.enabled === true;
+  return (await admin.call('seal.getDualControl', {}, { timeoutMs: CALL_MS })).enabled;
 }
 
 const ignoring = (code: Parameters<typeof hasCode>[1]) => (error: unknown) => {

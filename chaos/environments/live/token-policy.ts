@@ -8,7 +8,6 @@ const EVERY_RUN: Grants = {
   'chaos-*': ['create', 'read', 'update', 'patch', 'delete', 'list', 'sudo'],
   'sys/cluster/status': ['read'],
   'sys/seal-status': ['read'],
-  'sys/metrics': ['read'],
 };
 
 const SUDO = ['update', 'sudo'];
@@ -54,9 +53,7 @@ export const policyFor = (faults: readonly string[]) =>
 
 /** Checks that the client's token has what `policyFor` grants. */
 export function tokenChecks(client: StrongroomClient, faults: readonly string[]): readonly Check[] {
-  // Metrics are only read from nodes of earlier releases, and few faults need them.
-  const grants = grantsFor(faults).filter(([path]) => path !== 'sys/metrics');
-  return grants.map(([path, needed]) => ({
+  return grantsFor(faults).map(([path, needed]) => ({
     what: `use ${path}`,
     async run() {
       const { paths } = await client.call('token.capabilities', {

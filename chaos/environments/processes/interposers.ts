@@ -10,7 +10,6 @@ import { missingForHsmLink } from './hsm-link.ts';
 import type { HsmRoutes, ServeHsm } from './hsm-routes.ts';
 import type { Equipment } from './local-cluster.ts';
 import { NodeFaults } from './node-faults.ts';
-import { mayBeOlder } from './other-build.ts';
 import { ProxiedHsm } from './proxied-hsm.ts';
 import { ClusterToken, hsmsOf, missingForSeal } from './seal-slots.ts';
 import { missingForPlugin } from './test-plugin.ts';
@@ -105,7 +104,7 @@ export class Interposers implements AsyncDisposable {
     // The checkers look for every request in this one file.
     const audit = { files: [{ name: 'file', path: join(dataDir, 'audit.log'), rotate: false }] };
     return {
-      ...(mayBeOlder() ? {} : { audit }),
+      audit,
       ...(slots === undefined ? {} : { slots }),
       ...(isForEngines ? { hsms: hsmsOf(slots) } : {}),
       ...(shim === undefined ? {} : { environment: shim.environment }),

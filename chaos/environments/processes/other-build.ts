@@ -13,9 +13,6 @@ import {
 const variable = 'STRONGROOM_CHAOS_OTHER_BUILD';
 const own = fileURLToPath(packageFolder);
 
-/** Whether nodes may run an older release, which refuses settings that it does not know. */
-export const mayBeOlder = (): boolean => process.env[variable] !== undefined;
-
 /**
  * Returns another build for upgrades and downgrades, from the path in STRONGROOM_CHAOS_OTHER_BUILD. The default is
  * this build with the next version number. It shows that a cluster with two versions works, but not that two releases

@@ -82,7 +82,6 @@ async function startCluster(
     const site = new Loopback(options.seed);
     const local = await LocalCluster.start({
       ...membersOf(shape),
-      // Older builds don't know the setting.
       config: {
         ...configOf(options.needs).config,
         ...(workers > 0 ? { processes: workers + 1 } : {}),

@@ -28,7 +28,6 @@ export async function invite(
   const isReset =
     firstPassword === undefined ||
     (await mayAt(`auth/${mount}/users/${user.toLowerCase()}/password`, 'update'));
-  // The page of an earlier release logs in with it, which works if it is also the present password.
   const password = firstPassword ?? randomPassword();
   if (isReset) await call('userpass.startReset', { mount, user, password });
   const factorUrls: string[] = [];

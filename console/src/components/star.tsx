@@ -9,7 +9,6 @@ export function Star({ path }: { readonly path: string }) {
     [path],
   );
   const { run } = useAction();
-  // Nodes of older releases have no bookmarks.
   if (loaded.kind === 'failed' || loaded.value === undefined) return null;
   const isMarked = loaded.value.favourites.includes(path);
   return (

@@ -23,7 +23,7 @@ export interface RestoreOptions {
   readonly shares: readonly string[];
   /** Whether tokens that have ended since the snapshot was taken become valid again. */
   readonly reviveTokens: boolean;
-  /** Whether only the report is made. A release before 0.3.0 refuses this. */
+  /** Whether only the report is made. */
   readonly dryRun?: boolean;
   /** Names the default, in which newer keys, passwords, leases and revocations are kept. */
   readonly carryForward?: boolean;

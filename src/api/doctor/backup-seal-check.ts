@@ -1,4 +1,3 @@
-import { rethrowUnless } from '../../lib/index.ts';
 import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Check, Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
@@ -16,17 +15,11 @@ export const backupSealCheck: Check = {
   about: "The latest backup has the newest keys, and fits today's seal",
   problem: "The latest backup lacks new keys, or today's seal may not open it",
   why: 'After a disaster, only the keys in a backup that can be opened are left',
-  toInclude: 'upgrade the nodes that take backups',
   applies: async (facts) => (await makersOf(facts)).length > 0,
   async look(facts) {
     const responses: ResponseOf<'cluster.backups'>[] = [];
     for (const maker of await makersOf(facts)) {
-      try {
-        responses.push(await facts.source.callAt('cluster.backups', { trySeal: true }, maker));
-      } catch (error) {
-        // Nodes of earlier releases don't know the field.
-        rethrowUnless(error, ['request.invalid']);
-      }
+      responses.push(await facts.source.callAt('cluster.backups', { trySeal: true }, maker));
       if (responses.at(-1)?.sealTrial?.result === 'opened') break;
     }
     const [best] = RESULTS.flatMap((result) =>

@@ -88,7 +88,7 @@ export const clusterChecks: readonly Check[] = [
             mend: await addHsm(facts),
           },
         ];
-      // Earlier releases call working shares stale after each rotation of the root key.
+      // Stale shares still work.
       const ill = slots.filter(
         ({ kind, health, isOfOtherRegion }) =>
           health !== 'ok' && !isOfOtherRegion && (kind !== 'shamir' || health !== 'stale'),
@@ -252,11 +252,6 @@ export const clusterChecks: readonly Check[] = [
     async look(facts) {
       const hosts = [...(await facts.ofEachNode('cluster.host'))];
       return hosts.flatMap(([name, { nodeRelease: release }]) => {
-        if (release === '')
-          throw new StrongroomError(
-            'request.unknown-operation',
-            `Node ${safeForTerminal(name)} is too old to report its release of Node.js`,
-          );
         if (Number.parseInt(release, 10) >= NODE_RELEASE_MIN) return [];
         return [
           {

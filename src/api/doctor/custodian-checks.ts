@@ -1,6 +1,4 @@
-import { hasCode } from '../../lib/index.ts';
 import type { Check } from './check.ts';
-import type { Facts } from './facts.ts';
 import { newShares } from './seal-advice.ts';
 
 /** Finds slots that one person opens. */
@@ -12,8 +10,7 @@ export const sharesCheck: Check = {
   about: 'No single key share opens the root key',
   problem: 'A single key share opens the root key',
   why: 'Its holder can read every snapshot alone, without the HSM',
-  applies: async (facts) =>
-    (await facts.query('seal.status', {})).hasShares && (await isSupported(facts)),
+  applies: async (facts) => (await facts.query('seal.status', {})).hasShares,
   async look(facts) {
     const { singleShareSlots } = await facts.query('seal.getDualControl', {});
     return await Promise.all(
@@ -37,7 +34,7 @@ export const dualControlCheck: Check = {
   why: 'One administrator can add a way to the root key, or destroy keys',
   async applies(facts) {
     const { slots } = await facts.query('seal.status', {});
-    return slots.some(({ kind }) => kind !== 'dev') && (await isSupported(facts));
+    return slots.some(({ kind }) => kind !== 'dev');
   },
   async look(facts) {
     if ((await facts.query('seal.getDualControl', {})).enabled) return [];
@@ -53,11 +50,3 @@ export const dualControlCheck: Check = {
     ];
   },
 };
-
-/** Earlier releases have no dual control. */
-async function isSupported(facts: Facts): Promise<boolean> {
-  return await facts.query('seal.getDualControl', {}).then(
-    () => true,
-    (error: unknown) => !hasCode(error, 'request.unknown-operation'),
-  );
-}

@@ -47,9 +47,7 @@ export const recordsCheck: Check = {
             mend: OF_UNREADABLE,
           },
         ];
-      // Tokens that were made for the doctor of an earlier release lack this right.
-      const isUnavailable = hasCode(error, 'auth.permission-denied', 'request.unknown-operation');
-      if (isUnavailable && troubles.length === 0) return 'skipped';
+      if (hasCode(error, 'auth.permission-denied') && troubles.length === 0) return 'skipped';
       throw error;
     }
     if (more === 0) return troubles;

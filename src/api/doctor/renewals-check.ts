@@ -55,10 +55,7 @@ function whyLate(renewsAtMs: number, expiresAtMs: number, nowMs: number): string
     : undefined;
 }
 
-/**
- * The policy that earlier releases printed for `doctor` can't list all mounts. It must keep working where the engine isn't
- * used, so the mounts that the token may know of are checked then.
- */
+/** Without the right to list all mounts, those that the token may know of are checked. */
 export async function mountsOf(facts: Facts) {
   try {
     return { mounts: (await facts.query('namespace.listMounts', {})).mounts, areAll: true };

@@ -54,7 +54,7 @@ async function replacedStates(facts: Facts) {
   return await listInSteps((step) => facts.query('cluster.replacedStates', step), progress);
 }
 
-/** False for nodes of an earlier release, and for tokens that were made for its doctor. */
+/** False for a token that may not list them. */
 function mayHaveStates(facts: Facts): Promise<boolean> {
   return replacedStates(facts).then(
     ({ states }) => states.length > 0,

@@ -1,17 +1,11 @@
 import type { Check } from './check.ts';
 import type { Facts } from './facts.ts';
 
-const UPGRADE = 'upgrade it (docs/guides/operations/upgrade.md)';
-
-/** Their findings are advice, because earlier releases passed such clusters. */
 const ofEachNode = {
   fromDay: 0,
   isOfCluster: true,
   isOfEachNode: true,
   isAdvice: true,
-  // Earlier releases report neither.
-  applies: async (facts: Facts) =>
-    (await runningNodes(facts)).some(({ checkedAtMs }) => checkedAtMs !== undefined),
 } as const;
 
 export const storageChecks: readonly Check[] = [
@@ -24,9 +18,7 @@ export const storageChecks: readonly Check[] = [
     why: 'A record that is old, missing or back from deletion is only found by a check',
     look: async (facts) =>
       (await runningNodes(facts)).flatMap(({ name, checkedAtMs }) => {
-        if (checkedAtMs === undefined)
-          return [{ found: `Node ${name} runs a release that cannot check itself`, mend: UPGRADE }];
-        if (checkedAtMs > 0) return [];
+        if (checkedAtMs !== 0) return [];
         return [
           {
             found: `Node ${name} is still checking its state`,
@@ -50,9 +42,7 @@ export const storageChecks: readonly Check[] = [
     why: 'Such a library does not verify the blocks that it reads, so one flipped bit can bring an old record back',
     look: async (facts) =>
       (await runningNodes(facts)).flatMap(({ name, levelDbFault }) => {
-        if (levelDbFault === undefined)
-          return [{ found: `Node ${name} runs an earlier release`, mend: UPGRADE }];
-        if (levelDbFault === '') return [];
+        if (!levelDbFault) return [];
         return [
           {
             found: `Node ${name} lacks the fixes: ${levelDbFault}`,

@@ -79,12 +79,9 @@ export async function searchMembers(cli: Cli, request: RequestOf<'audit.search'>
     }
   });
   for (const [node, error] of failures) {
-    // Nodes of earlier releases refuse a search for "secrets" or for hashes.
-    const isNewSearch = request.only === 'secrets' || request.hashes !== undefined;
-    const isOlder = isNewSearch && error.code === 'request.invalid';
     // The two sides of a cut can disagree about a token.
     const isDisputed = results.size > 0 && error.code === 'auth.permission-denied';
-    if (error.traits.retry === 'never' && !isOlder && !isDisputed) throw error;
+    if (error.traits.retry === 'never' && !isDisputed) throw error;
     gaps.add(`node ${node} was not searched: ${error.message}`);
   }
   const position = ({ node }: FoundRecord) => members.findIndex(({ name }) => name === node);

@@ -11,7 +11,7 @@ export async function carryInSteps(cli: Cli, id: string, except: string[]) {
   using progress = new Progress(cli);
   const groups: messages.ClusterRestoreGroup[] = [];
   try {
-    const { last } = await allSteps(async ({ inSteps = false }) => {
+    const { last } = await allSteps(async ({ inSteps }) => {
       const step = await cli.makeKeys('cluster.carryForward', { id, except, inSteps });
       groups.unshift(...step.groups);
       return step;

@@ -163,7 +163,7 @@ async function changesOf(
     if (truncated) cli.warn({ warnings: ['The request has more changes than can be shown'] });
     return changes;
   } catch (error) {
-    // The request itself is still shown, for example by a node of an older release.
+    // The request itself is still shown.
     if (!(error instanceof StrongroomError)) throw error;
     cli.warn({ warnings: [`Cannot show the changes: ${error.message}`] });
     return [];

@@ -1,4 +1,4 @@
-import { hasCode, StrongroomError, shellWord, utf8Bytes } from '../../lib/index.ts';
+import { hasCode, shellWord, utf8Bytes } from '../../lib/index.ts';
 import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -73,13 +73,6 @@ async function link(cli: Cli, path: string, ...args: string[]): Promise<void> {
     .catch((error: unknown) => {
       throw withMountHint(error, secret, Object.values(links));
     });
-  // An older release ignores the links of a request.
-  if (response.version?.writtenAs === 0) {
-    throw new StrongroomError(
-      'cluster.change-refused',
-      'Nothing was linked: a node runs a release without links; update all nodes first',
-    );
-  }
   cli.printDone(`Linked, as version ${response.version?.version}`, response);
 }
 

@@ -186,7 +186,7 @@ function limitFields(response: messages.KvSettings): Payload {
   };
 }
 
-/** Shows the settings in force, including those of the mount. Older nodes do not return them. */
+/** Shows the settings in force, including those of the mount. */
 function settingsInForce(response: ResponseOf<'kv.getMetadata'>): Payload {
   const own = limitFields(response);
   const { inForce } = response;

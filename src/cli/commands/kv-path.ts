@@ -54,9 +54,7 @@ export function printDeletion(
   const { found } = response;
   if (found === 'folder') throw isFolder(`${mount}/${path}`);
   const missing = `Nothing was deleted: there is no secret at ${safeForTerminal(`${mount}/${path}`)}`;
-  // Nodes of earlier releases don't report what they found.
-  const deleted = found === 'secret' ? done : `${done}, if it existed`;
-  cli.printDone(found === 'nothing' ? missing : deleted, response);
+  cli.printDone(found === 'nothing' ? missing : done, response);
   cli.warn(response);
   if (found === 'secret') adviseUndo(cli, `${mount}/${path}`);
 }

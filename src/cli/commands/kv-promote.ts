@@ -101,8 +101,7 @@ export function promotionOutcome(
     version: toVersion + 1,
   }));
   const versions = secrets.map(({ name, toVersion }) => `${name && `${name}:`}${toVersion + 1}`);
-  // Nodes of older releases report no time.
-  const flags = promotedAtMs > 0 ? ['--at', new Date(promotedAtMs).toISOString()] : [];
+  const flags = ['--at', new Date(promotedAtMs).toISOString()];
   if (versions.some((word) => word.startsWith('-'))) flags.push('--');
   const undo = cli.commandLine('kv', 'undo-promotion', ...flags, to, ...versions);
   const lines = promoted.map(

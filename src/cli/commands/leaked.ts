@@ -184,7 +184,7 @@ async function changeSecret(
   try {
     await cli.call('kv.runRotation', { ...secret, leaked: true });
   } catch (error) {
-    if (!isWithoutRotation(error)) throw error;
+    if (!hasCode(error, 'kv.rotation-not-found')) throw error;
     throw changeByHand(read, 'it has no rotation', error);
   }
   return { done: 'Changed the secret', read };
@@ -204,13 +204,6 @@ async function versionInUse(cli: Cli, secret: SecretLocation, isNeeded: boolean)
     if (!isNeeded && hasCode(error, 'auth.permission-denied')) return 0;
     throw error;
   }
-}
-
-/** Whether the secret has no rotation, or the cluster is too old to support it. */
-function isWithoutRotation(error: unknown): boolean {
-  if (!(error instanceof StrongroomError)) return false;
-  const code: string = error.code;
-  return code === 'kv.rotation-not-found' || code === 'request.unknown-operation';
 }
 
 /** Changes a role's password, or revokes the logins of a role or one lease. */

@@ -79,11 +79,7 @@ export const namespaceCommands: CommandTable = {
     refusal: (path) =>
       `Cannot delete namespace ${JSON.stringify(path)} without --yes: its key and everything inside are destroyed, after the cluster's waiting time if it has one`,
     operation: 'namespace.delete',
-    // Scripts rely on the word of earlier releases.
-    print(cli, response) {
-      cli.printDone(cli.io.isTerminal ? 'Deleted' : 'Destroyed', response);
-      cli.warn(response);
-    },
+    done: () => 'Deleted',
     undo(cli, path) {
       const parents = path.split('/').filter((segment) => segment !== '');
       const name = parents.pop() ?? '';

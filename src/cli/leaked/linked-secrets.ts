@@ -11,9 +11,8 @@ import type { SecretPath } from '../input/secret-path.ts';
 export async function followLinks(cli: Cli, secret: SecretPath): Promise<readonly string[]> {
   const found = await cli.call('kv.getLinks', secret, {}).catch((error: unknown) => {
     if (!(error instanceof StrongroomError)) throw error;
-    const code: string = error.code;
-    // The secret has to be replaced in any case, and an older cluster has no links.
-    if (!hasCode(error, 'kv.not-found') && code !== 'request.unknown-operation')
+    // The secret has to be replaced in any case.
+    if (!hasCode(error, 'kv.not-found'))
       cli.warn({ warnings: [`Its links were not checked: ${error.message}`] });
   });
   if (found === undefined) return [];

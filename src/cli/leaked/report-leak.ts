@@ -3,16 +3,15 @@ import type { RequestOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 
 /**
- * Records a leak, so that the cluster knows how long it lasted. A missing right or an older cluster is ignored, because
- * the secret has to be replaced in any case.
+ * Records a leak, so that the cluster knows how long it lasted. A missing right is ignored, because the secret
+ * has to be replaced in any case.
  */
 export async function reportLeak(cli: Cli, leak: RequestOf<'leak.report'>): Promise<void> {
   try {
     await cli.call('leak.report', { source: 'person', ...leak }, {});
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
-    const code: string = error.code;
-    if (hasCode(error, 'auth.permission-denied') || code === 'request.unknown-operation') return;
+    if (hasCode(error, 'auth.permission-denied')) return;
     cli.warn({ warnings: [`The leak was not recorded: ${error.message}`] });
   }
 }

@@ -97,7 +97,6 @@ async function followNotices(
       outgoing.once('response', (response) => {
         begun();
         outgoing.setTimeout(NOTICES_MS);
-        // Brokers of earlier releases have no notices.
         const isAccepted = response.statusCode === 200;
         if (isAccepted) createInterface({ input: response }).on('line', notify).on('error', stop);
         response.resume().once('close', () => resolve(isAccepted && response.complete));

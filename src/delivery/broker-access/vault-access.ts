@@ -149,7 +149,7 @@ export class VaultAccess implements BrokerAccess, AsyncDisposable {
     );
     const report: Promise<unknown> = this.#deps
       .call('broker.reportBlocked', { host })
-      // The host is blocked anyway, also if the vault is unreachable or too old to record it.
+      // The host is blocked anyway, also if the vault is unreachable.
       .catch(() => {})
       .finally(() => this.#blockReports.delete(report));
     this.#blockReports.add(report);

@@ -48,12 +48,12 @@ export async function followsAnother(
   clock: Clock,
 ): Promise<boolean> {
   const feeding = await queryFeeding(address, credentials, clock);
-  // An earlier release cannot say. But it is reachable, so it is not cut off.
+  // A replica that has become a voter cannot say. But it is reachable, so it is not cut off.
   if (typeof feeding === 'string') return feeding === 'reachable';
   return feeding.source !== 0 && feeding.source !== self;
 }
 
-/** Voters and earlier releases lack the service, so they only show that they are `reachable`. */
+/** Voters lack the service, so they only show that they are `reachable`. */
 export async function queryFeeding(
   address: string,
   credentials: ChannelCredentials,

@@ -7,18 +7,8 @@ type Call = CeremonyEnvironment['call'];
 /** A ceremony without people checks once a second, and so pauses after ten minutes. */
 export const WAITS_MAX = 600;
 
-/** Undefined if the cluster's release has no dual control. */
-export async function hasDualControl(call: Call): Promise<boolean | undefined> {
-  return (await dualControlOf(call))?.enabled;
-}
-
-export async function dualControlOf(call: Call) {
-  try {
-    return await call('seal.getDualControl', {});
-  } catch (error) {
-    if (hasCode(error, 'request.unknown-operation')) return undefined;
-    throw error;
-  }
+export async function hasDualControl(call: Call): Promise<boolean> {
+  return (await call('seal.getDualControl', {})).enabled;
 }
 
 /**

@@ -1,6 +1,5 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { SealFacts } from '../index.ts';
-import { dualControlOf } from './dual-control.ts';
 import {
   changesSlots,
   recordsOf,
@@ -25,10 +24,7 @@ export async function sealStateOf(
   call: CeremonyEnvironment['call'],
 ): Promise<SealState> {
   const { clusterId, slotChanges, rootId } = facts;
-  const { enabled: dualControl, activationId } = (await dualControlOf(call)) ?? {
-    enabled: false,
-    activationId: '',
-  };
+  const { enabled: dualControl, activationId } = await call('seal.getDualControl', {});
   if (dualControl && activationId === '') {
     throw new StrongroomError(
       'seal.sealed',

@@ -5,13 +5,7 @@
  * The leader decides that by revisions, so no clock takes part. If the cluster gives no answer, as during a restore,
  * the ceremony stops and can be resumed.
  */
-import {
-  ANY_CODE,
-  isRequestedBackup,
-  rethrowUnless,
-  StrongroomError,
-  sleep,
-} from '../../lib/index.ts';
+import { ANY_CODE, rethrowUnless, StrongroomError, sleep } from '../../lib/index.ts';
 import type { CeremonyDeps } from './work.ts';
 
 const POLL_MS = 1_000;
@@ -37,8 +31,6 @@ export async function secureBackup(
   const seal = await sealInBackup(deps);
   if (seal === 'no-backup') return undefined;
   const before = await statusOf(deps, { trySeal: seal === 'present' });
-  // A leader of an earlier release doesn't say which seal its backup has.
-  if (seal === '' && !before?.last?.result) return undefined;
   const isOpen = ['opened', 'untried'].includes(before?.sealTrial?.result ?? '');
   if (seal === 'present' && (isOpen || before === undefined)) return undefined;
   table.report([['Backup', 'waiting for a new one that has the present keys and shares']]);
@@ -47,7 +39,7 @@ export async function secureBackup(
     if (reason === undefined) throw stopped('no new one was verified in time');
     return { what: NO_BACKUPS, reason };
   }
-  const after = await statusOf(deps, { trySeal: seal !== '' });
+  const after = await statusOf(deps, { trySeal: true });
   // "unreadable" is accepted, because the node that has just read the backup back may have a directory of its own.
   if (after?.sealTrial?.result === 'closed' || after?.sealTrial?.result === 'previous-key')
     throw stopped(after.sealTrial.reason);
@@ -86,9 +78,9 @@ async function takeBackup(deps: Deps, previousEndMs: number): Promise<boolean> {
     if (status?.makingNode) busyAtMs = clock.monotonicMs();
     const last = status?.last;
     if (last?.result && last.endedAtMs !== previousEndMs) {
-      const isRequested = request === undefined || isRequestedBackup(last, request);
+      const isRequested = request === undefined || last.attempt >= request.attempt;
       if (last.result !== 'proved' && isRequested) throw stopped(last.reason);
-      if (last.result === 'proved' && (seal === '' ? isRequested : seal === 'present')) return true;
+      if (last.result === 'proved' && seal === 'present') return true;
     }
     await sleep(clock, POLL_MS);
   }
@@ -100,14 +92,12 @@ async function sealInBackup({ environment }: Deps): Promise<string> {
 }
 
 function statusOf({ environment, token }: Deps, { trySeal }: { readonly trySeal: boolean }) {
-  return environment
-    .call('cluster.backups', trySeal ? { trySeal } : {}, token)
-    .catch(unlessRefused);
+  return environment.call('cluster.backups', { trySeal }, token).catch(unlessRefused);
 }
 
-/** The ceremony's token may have no rights for backups, and a node of an earlier release can't try the seal. */
+/** The ceremony's token may have no rights for backups. */
 function unlessRefused(error: unknown): undefined {
-  rethrowUnless(error, ['auth.permission-denied', 'request.invalid', 'cluster.change-refused']);
+  rethrowUnless(error, ['auth.permission-denied', 'cluster.change-refused']);
   return undefined;
 }
 

@@ -86,16 +86,16 @@ export class CompromiseEnd {
         : { warnings: ['No further keys were replaced: "previous" is not the last compromise'] },
     );
     // The response has the new CA, because the caller needs it for its next connection.
-    await this.#replaceCa(signal);
+    await this.#replaceCa();
     return { ...(await this.status(signal)), ...result };
   }
 
   /** Takes the steps after the first write. Cheap if none is left. */
-  async advance(signal: Cancellation): Promise<void> {
+  async advance(): Promise<void> {
     const { records, keyring, seal, clock } = this.#parts;
     if (readCompromise(records) === undefined || keyring.barrier() === undefined) return;
     if (keyring.isRootLeaked() || records.get(RESTORING_RECORD) !== undefined) return;
-    await this.#replaceCa(signal);
+    await this.#replaceCa();
     if (this.#isRewrapped() || clock.monotonicMs() < this.#restsUntilMs) return;
     await keyring.exclusively(async () => {
       const done = new Map([[REWRAPPED_RECORD, encodeJson(this.#round())]]);
@@ -205,12 +205,12 @@ export class CompromiseEnd {
     return this.#parts.seal.status().slots.every(({ kind }) => kind === 'shamir');
   }
 
-  #replaceCa(signal: Cancellation): Promise<void> {
+  #replaceCa(): Promise<void> {
     const { records, caRotation } = this.#parts;
     return this.#mutex.run('ca', async () => {
       const compromise = readCompromise(records);
       if (compromise !== undefined && readAuthority(records)?.compromise !== compromise.epoch)
-        await caRotation.replaceLeaked(compromise, signal);
+        await caRotation.replaceLeaked(compromise);
     });
   }
 

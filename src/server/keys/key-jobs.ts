@@ -33,7 +33,7 @@ export function keyJobs(parts: Parts): readonly Job[] {
   return [
     { name: 'rewrap', everyMs: SWEEP_MS, run: (signal) => sweep.run(signal) },
     { name: 'ca-key-watch', everyMs: CA_KEY_LOOK_MS, run: caKeyWatch(parts, keyring) },
-    onLeader('end-compromise', SWEEP_MS, (signal) => parts.compromise.advance(signal)),
+    onLeader('end-compromise', SWEEP_MS, () => parts.compromise.advance()),
     // Signs the notices for written-off nodes, once the CA's key can be used.
     onLeader('end-notices', NOTICES_LOOK_MS, async (signal) => {
       const barrier = keyring.barrier();

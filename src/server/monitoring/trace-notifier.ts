@@ -1,10 +1,8 @@
-import { type Clock, hasCode, type Timer } from '../../lib/index.ts';
+import type { Clock, Timer } from '../../lib/index.ts';
 import { TRACES_AT_ONCE } from '../cluster/peers/peer-request.ts';
 
 /** Traces are collected for this long and sent together. The other node still has its parts then. */
 const GATHER_MS = 200;
-/** Pause for a node of an earlier release, which does not know this request. It may be updated by then. */
-const NOT_KNOWN_MS = 10 * 60_000;
 
 export type NotifyNode = (node: number, traceIds: Iterable<string>) => Promise<unknown>;
 
@@ -13,7 +11,6 @@ export class TraceNotifier implements Disposable {
   notify: NotifyNode | undefined;
   readonly #clock: Clock;
   readonly #waiting = new Map<number, Set<string>>();
-  readonly #passedOverUntilMs = new Map<number, number>();
   #timer: Timer | undefined;
 
   constructor(clock: Clock) {
@@ -36,13 +33,7 @@ export class TraceNotifier implements Disposable {
 
   #notifyAll(): void {
     this.#timer = undefined;
-    for (const [node, ids] of this.#waiting) {
-      if ((this.#passedOverUntilMs.get(node) ?? 0) > this.#clock.monotonicMs()) continue;
-      this.notify?.(node, ids).catch((error: unknown) => {
-        if (hasCode(error, 'request.invalid'))
-          this.#passedOverUntilMs.set(node, this.#clock.monotonicMs() + NOT_KNOWN_MS);
-      });
-    }
+    for (const [node, ids] of this.#waiting) this.notify?.(node, ids).catch(() => {});
     this.#waiting.clear();
   }
 }

@@ -31,7 +31,7 @@ const INTERRUPTED: Attempts[string] = { state: 'open' };
 
 /**
  * The members that may log in to an HSM without the leader: replicas, and learners in a region without any. So no
- * replica has to wait for a learner, which those of release 0.2.1 don't even query.
+ * replica has to wait for a learner.
  */
 export function outageLoginMembers<T extends Pick<Member, 'kind' | 'region'>>(
   members: readonly T[],

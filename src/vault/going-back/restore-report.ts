@@ -141,7 +141,7 @@ export class RestoreReport {
     );
   }
 
-  /** The losses as sentences, which clients of earlier releases show, too. */
+  /** The losses as sentences. */
   warnings(): readonly string[] {
     return this.groups().flatMap(({ meaning, isCarried, title, total, hidden, items }) => {
       const warning = WARNINGS[meaning];

@@ -54,7 +54,9 @@ describe.runIf(softHsmInstalled)('random policies, roles, settings and commands'
         runOne: inProcess({}),
       });
       // Only the scripts of the last release must keep working.
-      const promised = found.filter((line) => release === lastRelease || !line.startsWith('upgraded commands |'));
+      const promised = found.filter(
+        (line) => release === lastRelease || !line.startsWith('upgraded commands |'),
+      );
       expect(withoutExceptions(release, promised)).toEqual([]);
     },
   );

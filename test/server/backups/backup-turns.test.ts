@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isRequestedBackup, systemClock } from '../../../src/lib/index.ts';
+import { systemClock } from '../../../src/lib/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../src/seal/index.ts';
 import { BackupTurns, TURN_LOST_MS } from '../../../src/server/backups/backup-turns.ts';
 import { requestBackup } from '../../../src/server/backups/request-backup.ts';
@@ -109,33 +109,15 @@ it.each([-HOUR_MS, 0, HOUR_MS])(
     const { leader, outcome, records, state, time } = made;
     const turns = leader(1);
     const running = await turns.begin(2, EVERY_MS);
-    const request = { askedAtMs: time.nowMs, attempt: await requestBackup(records) };
+    const attempt = await requestBackup(records);
     const taken = () => ({ ...outcome('proved'), takenAtMs: time.nowMs + aheadMs });
-    const isDone = () => {
-      const { attempt = 0, takenAtMs = 0, endedAtMs = 0 } = state().last ?? {};
-      return isRequestedBackup({ attempt, takenAtMs, endedAtMs }, request);
-    };
+    const isDone = () => (state().last?.attempt ?? 0) >= attempt;
     await turns.end(2, running, taken());
     expect(isDone()).toBe(false);
     await turns.end(2, await turns.begin(2, EVERY_MS), taken());
     expect(isDone()).toBe(true);
   },
 );
-
-it('times tell a requested backup if a leader of an earlier release gave no number', () => {
-  for (const [ofBackup, ofRequest] of [
-    [0, 7],
-    [7, 0],
-  ] as const) {
-    const isRequested = (takenAtMs: number, endedAtMs: number) =>
-      isRequestedBackup(
-        { attempt: ofBackup, takenAtMs, endedAtMs },
-        { attempt: ofRequest, askedAtMs: 10 },
-      );
-    expect([isRequested(9, 11), isRequested(10, 11)]).toEqual([false, true]);
-    expect([isRequested(0, 9), isRequested(0, 11)]).toEqual([false, true]);
-  }
-});
 
 it('the leader leaves backups to the other nodes, unless none takes them on', async () => {
   await using made = await cluster();

@@ -11,13 +11,12 @@ import { connect } from '../../../../src/client/index.ts';
 import { softHsmInstalled } from '../../../../test/harness/softhsm.ts';
 import { Strongroom } from '../../../../test/harness/strongroom-process.ts';
 import { temporaryFolder } from '../../../../test/harness/temporary-folder.ts';
-import { buildRelease, programIn } from '../../../../test/promises/build-release.ts';
+import { programIn } from '../../../../test/promises/build-release.ts';
 import { policyFor } from '../../../environments/live/token-policy.ts';
 import { readRecord } from '../../../runner/read-record.ts';
 
-const RELEASE = '0b370333e';
-/** The policy from the manual of that release, with the rule for `snapshot-pressure`. */
-const EARLIER_POLICY = `
+/** The policy from the manual, with the rule for `snapshot-pressure`. */
+const POLICY = `
 path "sys/namespaces/chaos-*" { capabilities = ["create", "read", "update", "delete"] }
 path "chaos-*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"] }
 path "sys/cluster/status" { capabilities = ["read"] }
@@ -63,50 +62,31 @@ test('that policy is enough for a switch of regions, and the target file still f
     expect((await play(steps, { cluster: { voters: 1 } })).verdict).toEqual({ kind: 'passed' });
 });
 
-test.each([
-  ['this build', async () => '.', 'ran in a new process'],
-  [RELEASE, () => buildRelease(RELEASE), 'did not respond'],
-])(
-  `a token for game days of ${RELEASE} is enough for evidence from nodes of %s without a metrics port`,
-  async (_, checkout, signOfRestart) => {
-    const { play, closeMetrics } = await startCluster(programIn(await checkout()), EARLIER_POLICY);
-    await closeMetrics();
-
-    const idle = await play([RESTART], {}, { 'process.stop': IDLE });
-    expect(idle.verdict).toEqual({
-      kind: 'failed',
-      because: [expect.stringMatching(/^no evidence of rolling-restart voter-/)],
-    });
-
-    const { verdict, faults } = await play([...LOAD, RESTART]);
-    expect(verdict).toEqual({ kind: 'passed' });
-    expect(faults.map(({ evidence }) => evidence?.injection.what)).toEqual([
-      expect.stringContaining('token.lookupSelf'),
-      expect.stringContaining('token.create'),
-      expect.stringContaining('cluster.saveSnapshot'),
-      expect.stringContaining(signOfRestart),
-    ]);
-  },
-);
-
-test(`that token reads the metrics port of a node of ${RELEASE}, and without one, hsm-slow is refused`, async () => {
-  const program = programIn(await buildRelease(RELEASE));
-  const { play, closeMetrics } = await startCluster(program, EARLIER_POLICY);
-  const { faults } = await play([RESTART]);
-  expect(faults[0]?.evidence?.injection.what).toContain('ran in a new process');
-
+test('a token for game days is enough for evidence from nodes without a metrics port', async () => {
+  const { play, closeMetrics } = await startCluster(programIn('.'), POLICY);
   await closeMetrics();
-  const slow = { fault: 'hsm-slow', for: '1s', with: { by: '100ms' } };
-  await expect(play([slow], {}, { 'hsm.link': IDLE })).rejects.toThrow(
-    /Nothing was done: .*path "sys\/metrics"/,
-  );
+
+  const idle = await play([RESTART], {}, { 'process.stop': IDLE });
+  expect(idle.verdict).toEqual({
+    kind: 'failed',
+    because: [expect.stringMatching(/^no evidence of rolling-restart voter-/)],
+  });
+
+  const { verdict, faults } = await play([...LOAD, RESTART]);
+  expect(verdict).toEqual({ kind: 'passed' });
+  expect(faults.map(({ evidence }) => evidence?.injection.what)).toEqual([
+    expect.stringContaining('token.lookupSelf'),
+    expect.stringContaining('token.create'),
+    expect.stringContaining('cluster.saveSnapshot'),
+    expect.stringContaining('ran in a new process'),
+  ]);
 });
 
 test.runIf(softHsmInstalled)(
   'that token reads the metrics of HSM calls and audit sinks, and no others',
   async () => {
     const flags = ['--seal', 'pkcs11', '--voters', '1', '--no-replicas'];
-    const { options, token } = await startCluster(programIn('.'), EARLIER_POLICY, flags);
+    const { options, token } = await startCluster(programIn('.'), POLICY, flags);
     await using client = await connect({ ...options, token });
     const { text } = await client.call('cluster.statusMetrics', {});
     expect(new Set(text.match(/^\w+/gm))).toEqual(

@@ -2,7 +2,6 @@ export { damagedRecords, titleOf } from './damaged-records.ts';
 export {
   allSteps,
   carryCommand,
-  isOfOlderLeader,
   linesOf,
   listInSteps,
   mergedGroups,

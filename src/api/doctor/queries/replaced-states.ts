@@ -1,4 +1,4 @@
-import { hasCode, type StrongroomError, safeForTerminal } from '../../../lib/index.ts';
+import { safeForTerminal } from '../../../lib/index.ts';
 import type { messages, ResponseOf } from '../../../lib/wire/index.ts';
 
 /** The most names in a group, from all steps together. */
@@ -6,12 +6,7 @@ const NAMED_MAX = 20;
 
 type Group = messages.ClusterRestoreGroup;
 export type Progress = { show(line: () => string): void };
-type Send<Response> = (step: { inSteps?: boolean; cursor?: string }) => Promise<Response>;
-
-/** An older leader has no code of its own for a field that it does not know. */
-export function isOfOlderLeader(error: unknown): error is StrongroomError {
-  return hasCode(error, 'request.invalid') && error.message.includes('unknown field');
-}
+type Send<Response> = (step: { inSteps: true; cursor: string }) => Promise<Response>;
 
 /** The replaced states, each with the findings of all steps. */
 export async function listInSteps(
@@ -31,17 +26,11 @@ export async function allSteps<
   Response extends { readonly progress: string; readonly cursor?: string },
 >(send: Send<Response>, progress?: Progress) {
   const all: Response[] = [];
-  try {
-    for (;;) {
-      const last = await send({ inSteps: true, cursor: all.at(-1)?.cursor ?? '' });
-      all.push(last);
-      if (!last.progress) return { last, all };
-      progress?.show(() => last.progress);
-    }
-  } catch (error) {
-    if (!isOfOlderLeader(error)) throw error;
-    const last = await send({});
-    return { last, all: [last] };
+  for (;;) {
+    const last = await send({ inSteps: true, cursor: all.at(-1)?.cursor ?? '' });
+    all.push(last);
+    if (!last.progress) return { last, all };
+    progress?.show(() => last.progress);
   }
 }
 

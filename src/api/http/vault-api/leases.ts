@@ -52,8 +52,7 @@ async function renew(c: RouteCall): Promise<Reply> {
     leaseId: renewed.leaseId ?? '',
     isRenewable: renewed.leaseRenewable === true,
     // Vault's clients renew a new lease at once, and request another if that reports much less than the first response.
-    // A leader of an earlier release has only the second field.
-    leaseSeconds: seconds(renewed.leaseOwnTtlMs || renewed.leaseTtlMs),
+    leaseSeconds: seconds(renewed.leaseOwnTtlMs),
     warnings: renewed.warnings ?? [],
     ...(renewed.data ? { data: new JsonText(renewed.data) } : {}),
   };

@@ -148,16 +148,11 @@ async function enable(c: RouteCall, kind: MountKind): Promise<Reply | undefined>
       const text = `plugin not found in the catalog: ${type}; there are ${known}`;
       throw new StrongroomError('mount.unknown-type', text);
     });
-  if (!wanted.sealWrap || made.sealWrap === true)
-    return withTtlWarnings(
-      c.fields.inside('config'),
-      made.pluginName
-        ? undefined
-        : onlyWarnings(kind.enable, [...(made.warnings ?? []), ...ignoredOptions(wanted)]),
-    );
-  throw new StrongroomError(
-    'cluster.change-refused',
-    `"${path}/" was created without seal_wrap, which the leader's release does not support: disable it, update all nodes, and enable it again`,
+  return withTtlWarnings(
+    c.fields.inside('config'),
+    made.pluginName
+      ? undefined
+      : onlyWarnings(kind.enable, [...(made.warnings ?? []), ...ignoredOptions(wanted)]),
   );
 }
 

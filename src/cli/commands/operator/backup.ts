@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { isRequestedBackup, StrongroomError } from '../../../lib/index.ts';
+import { StrongroomError } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
@@ -17,7 +17,8 @@ async function backup(cli: Cli): Promise<void> {
   const request = await cli.call('cluster.makeBackup', {});
   for (;;) {
     const { last: made } = await cli.call('cluster.backups', {});
-    if (made !== undefined && isRequestedBackup(made, request)) {
+    // The numbers decide, because the node that takes the backup has another clock than the leader.
+    if (made !== undefined && made.attempt >= request.attempt) {
       if (made.result !== 'proved')
         throw new StrongroomError('store.snapshot-invalid', `The backup was ${reasonOf(made)}`);
       const except = made.notDecrypted === '' ? '' : `, except for ${made.notDecrypted}`;

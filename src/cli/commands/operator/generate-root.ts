@@ -64,7 +64,7 @@ async function generateRoot(cli: Cli): Promise<void> {
   await printOnce(cli, await cli.call('recovery.generateRoot', request), out);
 }
 
-/** False for an earlier release. Any other failure recurs with the next request, which reports it. */
+/** A failure recurs with the next request, which reports it. */
 function isDualControlOn(cli: Cli): Promise<boolean> {
   return cli.call('seal.getDualControl', {}).then(
     ({ enabled }) => enabled,
@@ -114,12 +114,8 @@ async function submitShare(cli: Cli, out: string | undefined): Promise<void> {
   );
 }
 
-/**
- * Returns the root token's lifetime. The field is left out if it is 0, because an older leader rejects unknown fields.
- */
-function lifeOf({ options }: Cli): { readonly ttlMs?: number } {
-  const ttlMs = options.number('ttl') ?? 0;
-  return ttlMs === 0 ? {} : { ttlMs };
+function lifeOf({ options }: Cli): { readonly ttlMs: number } {
+  return { ttlMs: options.number('ttl') ?? 0 };
 }
 
 /** Reads the shares from `--shares-from`, or at the terminal one after another until there are enough. */

@@ -14,8 +14,6 @@ export const holderFlag = {
 export async function holdersOf(cli: Cli): Promise<{ holders?: messages.SealHolder[] }> {
   const files = cli.options.list('holder');
   if (files.length === 0) return {};
-  // An earlier release would ignore the field, and return the shares in clear. It refuses this operation.
-  await cli.call('seal.getDualControl', {});
   const { parseRoster } = await ceremony();
   return { holders: files.flatMap((file) => parseRoster(readRequiredLines(file), file)) };
 }

@@ -3,10 +3,9 @@ import { durationText } from '../../output/times.ts';
 
 type Member = messages.ClusterMember;
 
-/** The seal is checked, too, because the first release reports a sealed node as healthy. */
-export function stateText({ healthy, sealState, reason, outage }: Member): string {
-  if (healthy && sealState === 'unsealed') return outage ? 'cut off or catching up' : 'ok';
-  return reason || (healthy ? `seal is ${sealState}` : 'unhealthy');
+export function stateText({ healthy, reason, outage }: Member): string {
+  if (healthy) return outage ? 'cut off or catching up' : 'ok';
+  return reason || 'unhealthy';
 }
 
 export function lagText(member: Member): string {

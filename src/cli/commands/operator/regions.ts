@@ -1,4 +1,4 @@
-import { exactDurationText, StrongroomError } from '../../../lib/index.ts';
+import { exactDurationText } from '../../../lib/index.ts';
 import type { messages, ResponseOf } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
@@ -42,11 +42,6 @@ async function preferRegion(cli: Cli, region = ''): Promise<void> {
 
 async function showRegions(cli: Cli): Promise<void> {
   const status = await clusterStatus(cli);
-  if (status.regions.length === 0 && status.members.length > 0)
-    throw new StrongroomError(
-      'request.unknown-operation',
-      'The node is too old to describe regions: use "strongroom operator members list"',
-    );
   cli.print({ document: status, table: () => regionTables(status) });
 }
 

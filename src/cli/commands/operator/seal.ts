@@ -94,8 +94,6 @@ async function init(cli: Cli): Promise<number> {
   const clusterFile = options.text('cluster-file');
   if (clusterFile !== undefined) return initFromFile(cli, clusterFile, out);
   if (out !== undefined) newDestination(out);
-  // An earlier release would ignore the field, and refuses this operation.
-  if (options.flag('dual-control')) await cli.call('seal.getDualControl', {});
   const response = await cli.makeKeys('seal.init', {
     ...(await sharingOf(cli)),
     ...(options.flag('dual-control') ? { dualControl: true } : {}),

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { carryCommand, isOfOlderLeader, listInSteps } from '../../../api/doctor/queries/index.ts';
+import { carryCommand, listInSteps } from '../../../api/doctor/queries/index.ts';
 import { hasCode, StrongroomError } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import { carryInSteps } from '../../backups/carry-in-steps.ts';
@@ -138,8 +138,9 @@ function explainInterruption(cause: unknown): never {
   throw new StrongroomError(cause.code, cause.message, { details, cause });
 }
 
+/** A leader of 0.4.0 rejects `--no-carry-forward`, and has no code of its own for a field that it does not know. */
 function explainOlderLeader(cause: unknown): never {
-  if (!isOfOlderLeader(cause)) throw cause;
+  if (!hasCode(cause, 'request.invalid') || !cause.message.includes('unknown field')) throw cause;
   throw new StrongroomError(
     cause.code,
     'Cannot restore with these flags: the leader runs an earlier release. Nothing was changed; let an upgraded node lead',

@@ -92,7 +92,7 @@ export async function reportMeanings(top: ExportedNamespace): Promise<void> {
     }
     if (more) top.remark(scope.mount, `there may be more ${what}`);
   } catch (error) {
-    // Earlier releases don't have the operation, and an export doesn't need the right to it.
+    // An export doesn't need the right to this list.
     if (signal.aborted || !(error instanceof StrongroomError)) throw error;
     top.remark(scope.mount, `cannot list ${what}: ${error.message}`);
   }

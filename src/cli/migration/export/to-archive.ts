@@ -147,12 +147,12 @@ function addScopes(namespace: ExportedNamespace, mount: Mount, write: Write): Pr
   });
 }
 
-/** Earlier releases cannot read a scope, and policies written for them may not allow it. Its keys are exported anyway. */
+/** A policy may not allow reading a scope. Its keys are exported anyway. */
 async function scopeSettings(namespace: ExportedNamespace, path: string): Promise<Payload> {
   const response = await namespace.source.get(path);
   if (response.status === 403)
     namespace.remark(path, 'not exported: unique_names, which needs "read" on the scope');
-  if ([403, 404, 405].includes(response.status)) return {};
+  if ([403, 404].includes(response.status)) return {};
   return dataOf<Payload>(requireResponse(response, `Cannot read ${path}`)) ?? {};
 }
 

@@ -1,14 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
 import type { VaultHttpRequest, VaultResponse } from '../../../client/vault-http/index.ts';
-import {
-  hasCode,
-  invariant,
-  jsonObjectIn,
-  StrongroomError,
-  stringifyExactly,
-  utf8Bytes,
-} from '../../../lib/index.ts';
+import { invariant, jsonObjectIn, stringifyExactly, utf8Bytes } from '../../../lib/index.ts';
 import {
   anyMethods,
   decodeMessage,
@@ -59,16 +52,7 @@ export async function openRehearsal(
       await setTimeout(RATE_LIMITED_MS, undefined, { signal });
     }
   };
-  try {
-    while ((await rehearse({ step: 'open' })).status === 202);
-  } catch (cause) {
-    if (!hasCode(cause, 'request.unknown-operation')) throw cause;
-    throw new StrongroomError(
-      'import.refused',
-      'Cannot check the import: the cluster runs an older release. Update the cluster first, or use the command line of its release',
-      { cause },
-    );
-  }
+  while ((await rehearse({ step: 'open' })).status === 202);
   return {
     call: callCopy as SnapshotRun['call'],
     http: { send },

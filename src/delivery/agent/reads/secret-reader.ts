@@ -79,7 +79,7 @@ export class SecretReader {
     }
     if (lease !== undefined) return { found: secret, lease };
     if (mount.isKv) return { found: secret, followed, ageMs };
-    // The schedule of a static role counts, too, because an older node may refuse the watch.
+    // The schedule of a static role counts, too, because the server may refuse the watch.
     return {
       found: secret,
       goodForMs: goodForMs(secret, serverTimeMs(response)),

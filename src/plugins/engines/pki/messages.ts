@@ -112,7 +112,7 @@ function pathLengthSent(sent: unknown): unknown {
   return isNone ? undefined : Number(sent);
 }
 
-const constraint = (about: string) => ({ ...texts(about), isVital: true }) as const;
+const constraint = (about: string) => ({ ...texts(about) }) as const;
 
 /** Fields for the certificate of an authority. */
 export const authorityFields = {

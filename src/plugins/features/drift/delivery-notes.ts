@@ -21,8 +21,7 @@ export interface Delivery {
 }
 
 /**
- * A use through a broker is reported as a delivery of no version to no program. It has no field of its own, because a
- * leader of an earlier release would refuse the whole report.
+ * A use through a broker is reported as a delivery of no version to no program.
  */
 export const USE = { version: 0, consumer: '' } as const;
 

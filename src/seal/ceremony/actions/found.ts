@@ -27,7 +27,7 @@ export const found: Action<'found'> = async (work) => {
   const facts = await environment.sealFacts();
   work.table.report([
     ['Cluster', facts?.clusterId ?? ''],
-    ['Dual control', (await hasDualControl(environment.call)) === true ? 'on' : 'off'],
+    ['Dual control', (await hasDualControl(environment.call)) ? 'on' : 'off'],
     ['The first token', `is sealed to ${holder.name}`],
   ]);
   return {
@@ -51,13 +51,6 @@ async function foundNow(
     work.environment.slots.map(({ name }) => name),
   );
   const { dualControl } = work.script;
-  // An older node would ignore the new fields, and found the cluster without dual control.
-  if (dualControl && (await hasDualControl(work.environment.call)) === undefined) {
-    throw new StrongroomError(
-      'ceremony.stopped',
-      "The node's release has no dual control: upgrade it, and resume",
-    );
-  }
   const control = dualControl ? { dualControl, holders: holdersOf(work.people) } : {};
   const response = await work.environment.call('seal.init', {
     ...counts,

@@ -96,7 +96,7 @@ async function issueShares(work: Work, now: SlotFacts): Promise<readonly SealedB
   // With a token alone, nobody gets new shares, because the cluster checks the signatures in the transcript.
   const ceremony = records.map(lineOf).join('\n');
   const request = { slot: now.name, shares: holders.length, threshold, ceremony };
-  if ((await hasDualControl(environment.call)) !== true) {
+  if (!(await hasDualControl(environment.call))) {
     const { shares } = await environment.call('seal.rotateKek', request);
     return sealShares(now.name, shares, custodiansOf(people));
   }

@@ -170,7 +170,7 @@ async function carryForward(
       await carryStep(deps, context, work, report);
       const { scope, walk, remaining } = work;
       if (walk.isFinished) {
-        // A client of 0.3.0 takes no steps, and would report a group of warnings as a failure.
+        // A caller that takes no steps gets no warnings, because it may take every group for a failure.
         if (scope === 'reopened' || (scope === 'revocations' && !inSteps))
           return await finish(deps, id, work, { report, signal });
         Object.assign(work, open(scope === 'carriable' ? 'revocations' : 'reopened', 0));

@@ -44,7 +44,7 @@ export function watchClock(deps: ClockWatchDeps): AsyncDisposable {
       if (state !== known) [known, compareAtMs, pauseMs] = [state, 0, LOOK_MS];
       if (waitsUntilMs !== undefined || clock.monotonicMs() >= compareAtMs) {
         const { isDecided, isAnswered } = await compare(deps, signal);
-        // A leader does not wait for voters that cannot tell the time, such as those of the first release.
+        // A leader does not wait for voters that cannot tell the time.
         const hasWaited =
           waitsUntilMs !== undefined && (isAnswered || clock.monotonicMs() >= waitsUntilMs);
         if (isDecided || hasWaited) {
@@ -108,15 +108,11 @@ async function compare(
 }
 
 /** The clock of the node that sent this report. */
-export function readingOf(
-  { details, lagMs }: Pick<NodeReport, 'details' | 'lagMs'>,
+function readingOf(
+  { details: { clock } }: Pick<NodeReport, 'details'>,
   monotonicMs: number,
 ): ClockReading | undefined {
-  const { clock, completeAtMs = 0 } = details;
-  if (clock !== undefined) return { leadMs: clock.wallMs - monotonicMs, standing: clock.standing };
-  // An earlier release says when it was last up to date and how long ago that is, which is exact to a few seconds.
-  if (completeAtMs === 0) return undefined;
-  return { leadMs: completeAtMs + lagMs - monotonicMs, standing: 'started' };
+  return clock && { leadMs: clock.wallMs - monotonicMs, standing: clock.standing };
 }
 
 /** Returns a function that updates the metrics, and logs what has changed. */

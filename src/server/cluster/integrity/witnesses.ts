@@ -16,7 +16,6 @@ import {
   type Clock,
   type Deferred,
   deferred,
-  hasCode,
   StrongroomError,
   sleep,
   withTimeout,
@@ -34,8 +33,6 @@ const AGAIN_MS = 50;
 const RANGE_RECORDS_MAX = 1_000;
 /** Writes wait this long for a witness before the leader hurries its own check. */
 const STALL_MS = 1_000;
-/** If a voter of an earlier release has abstained, the others get this long to object. */
-const ABSTENTION_MS = 300;
 /** More noted records would hold up the first write of a new leader, so the node finishes its check instead. */
 const NOTED_MAX = 20_000;
 /** Every write depends on these records, although it doesn't list them yet. */
@@ -198,30 +195,24 @@ export class Witnesses implements Disposable {
 
   /** Queries all candidates, and adds to the reads that are settled. @returns the number of responses */
   async #round(reads: string[], settled: Set<string>): Promise<number> {
-    const { store, clock } = this.#options;
+    const { store, query } = this.#options;
     const own = await fingerprintsOf(store, reads);
     const request = { kind: 'witness', revision: own.revision, reads } as const;
     const isDone = () => reads.every((read) => settled.has(read));
     const done = deferred<void>();
-    const counts = { responses: 0, abstentions: 0 };
+    let responses = 0;
     const queries = this.#candidates().map(async (node) => {
-      const testimony = await this.#query(node, request);
-      if (testimony === undefined) {
-        counts.abstentions++;
-        clock.after(ABSTENTION_MS, done.resolve);
-        return;
-      }
-      counts.responses++;
+      const testimony = testimonySchema.parse(
+        await query(node, request, AbortSignal.timeout(RESPONSE_MS)),
+      );
+      responses++;
       for (const [at, read] of reads.entries())
         if (testimony.fingerprints[at] === own.fingerprints[at]) settled.add(read);
       if (!isDone()) await this.#settleChanged(settled, reads, own);
       if (isDone()) done.resolve();
     });
     await Promise.race([done.promise, Promise.allSettled(queries)]);
-    // Writes must not stop while only voters of an earlier release answer.
-    if (counts.responses === 0 && counts.abstentions > 0)
-      for (const read of reads) settled.add(read);
-    return counts.responses;
+    return responses;
   }
 
   /** A read whose records have changed since needs no witness, because its write conflicts on every node. */
@@ -233,18 +224,6 @@ export class Witnesses implements Disposable {
     const now = await fingerprintsOf(this.#options.store, reads);
     for (const [at, read] of reads.entries())
       if (now.fingerprints[at] !== before.fingerprints[at]) settled.add(read);
-  }
-
-  /** @returns undefined if the voter runs an earlier release, which does not know the request. */
-  async #query(node: number, request: WitnessRequest): Promise<Testimony | undefined> {
-    try {
-      return testimonySchema.parse(
-        await this.#options.query(node, request, AbortSignal.timeout(RESPONSE_MS)),
-      );
-    } catch (error) {
-      if (hasCode(error, 'request.invalid')) return undefined;
-      throw error;
-    }
   }
 }
 

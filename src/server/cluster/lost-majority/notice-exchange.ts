@@ -1,10 +1,5 @@
 import { once } from 'node:events';
-import {
-  type ChannelCredentials,
-  type Server,
-  type ServerDuplexStream,
-  status,
-} from '@grpc/grpc-js';
+import { type ChannelCredentials, type Server, type ServerDuplexStream } from '@grpc/grpc-js';
 import { type Clock, errorMessage } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import { internal } from '../../../lib/wire/index.ts';
@@ -132,11 +127,8 @@ export class NoticeExchange {
       });
       this.#applied.set(node, response.appliedIndex ?? 0);
       this.#receive(response);
-    } catch (error) {
-      // An unreachable member is called again in the next round. One of an earlier release asks after its upgrade.
-      const isOld =
-        error instanceof Error && 'code' in error && error.code === status.UNIMPLEMENTED;
-      if (isOld) this.#applied.set(node, Number.POSITIVE_INFINITY);
+    } catch {
+      // An unreachable member is called again in the next round.
     } finally {
       stream.cancel();
       client.close();

@@ -148,7 +148,7 @@ function whyNotSalvaged(self: number, reachable: readonly Surveyed[]): string | 
 
 const named = ({ node, name, apiAddress }: Surveyed) => `node ${node} (${name}, ${apiAddress})`;
 
-/** Compares logs (Raft 5.4.1). A read replica of an earlier release reports no term. */
+/** Compares logs (Raft 5.4.1). A term of 0 is unknown. */
 function knowsMore(one: Surveyed, other: Surveyed): boolean {
   if (one.logTerm === other.logTerm || one.logTerm === 0 || other.logTerm === 0) {
     return one.logIndex > other.logIndex;

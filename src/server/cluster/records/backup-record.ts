@@ -30,14 +30,14 @@ export const outcomeSchema = z.object({
   revision: count.default(0),
   records: count.default(0),
   bytes: count.default(0),
-  /** Records that the node could not decrypt, even with its HSMs. A leader of an earlier release drops this field. */
+  /** Records that the node could not decrypt, even with its HSMs. Older records lack it. */
   unreadable: count.optional(),
 });
 
 const pastSchema = outcomeSchema.extend({
   node: count,
   endedAtMs: count,
-  /** The id of its turn. A leader of an earlier release drops this field. */
+  /** The id of its turn. Older records lack it. */
   attempt: count.optional(),
 });
 

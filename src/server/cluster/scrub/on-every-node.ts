@@ -1,10 +1,4 @@
-import {
-  asAbortSignal,
-  type Cancellation,
-  errorMessage,
-  hasCode,
-  withTimeout,
-} from '../../../lib/index.ts';
+import { asAbortSignal, type Cancellation, errorMessage, withTimeout } from '../../../lib/index.ts';
 import type { IntegrityWatch } from '../integrity/integrity-watch.ts';
 import type { Needs } from '../needs.ts';
 import { type NodeProgress, nodeProgressSchema, type PeerRequest } from '../peers/peer-request.ts';
@@ -56,9 +50,6 @@ async function progressOf(
       await exchange.calls.request(node, order, asAbortSignal(limit)),
     );
   } catch (error) {
-    const reason = hasCode(error, 'request.invalid')
-      ? `It runs an earlier release, which cannot ${order.kind}`
-      : `It did not answer: ${errorMessage(error)}`;
-    return { state: 'failed', reason };
+    return { state: 'failed', reason: `It did not answer: ${errorMessage(error)}` };
   }
 }

@@ -4,7 +4,6 @@ import {
   type Cancellation,
   type Clock,
   earliestMs,
-  hasCode,
   invalidRequest,
   type Random,
   StrongroomError,
@@ -52,7 +51,7 @@ const ABSENT_MS = 10 * 60_000;
 export interface CaTrust {
   readonly trusted: string;
   readonly shown: string;
-  /** The fingerprint of its certificate, for which it vouches. Earlier releases send neither. */
+  /** The fingerprint of its certificate, for which it vouches. */
   readonly fingerprint?: string | undefined;
   readonly proof?: string | undefined;
 }
@@ -75,7 +74,7 @@ export function requirePreviousCaMs(previousCaMs: number): void {
   );
 }
 
-export type Progress = 'behind' | 'trusts' | 'moved' | 'unreachable' | 'too-old';
+export type Progress = 'behind' | 'trusts' | 'moved' | 'unreachable';
 
 export interface CaRotationDeps {
   readonly records: SystemRecords;
@@ -143,16 +142,16 @@ export class CaRotation {
         await this.#write({ ...authority, isFinishing: true }, since);
       }
     } else if (!isUnderWay || (barrier !== undefined && isCaKeyLost(records, barrier))) {
-      await this.#begin(authority, since, request.keepFormerMs, signal);
+      await this.#begin(authority, since, request.keepFormerMs);
     }
     await this.advance(signal);
     return this.status(signal);
   }
 
   /** Starts a replacement after a compromise. One in progress starts again, because its new key has leaked, too. */
-  async replaceLeaked({ epoch, keepFormerMs }: Compromise, signal: Cancellation): Promise<void> {
+  async replaceLeaked({ epoch, keepFormerMs }: Compromise): Promise<void> {
     const before = readAuthority(this.#deps.records);
-    await this.#begin(before, this.#revision(), keepFormerMs, signal, epoch);
+    await this.#begin(before, this.#revision(), keepFormerMs, epoch);
   }
 
   async status(signal: Cancellation): Promise<CaStatus> {
@@ -187,7 +186,7 @@ export class CaRotation {
       if (progress === 'moved' || (isTrusting && progress === 'trusts')) return false;
       // A node that answers will follow soon. The others are left behind some time after the deadline.
       const isUnproven = authority.pins !== undefined && proven === undefined;
-      const isAbsent = progress === 'unreachable' || progress === 'too-old' || isUnproven;
+      const isAbsent = progress === 'unreachable' || isUnproven;
       return !(isAbsent && isOver && nowMs >= authority.stageAtMs + ABSENT_MS);
     });
     if (waitsFor.length > 0) return;
@@ -220,20 +219,11 @@ export class CaRotation {
     before: Authority | undefined,
     since: Revision,
     previousCaMs: number,
-    signal: Cancellation,
     compromise?: number,
   ): Promise<void> {
     const { records, clusterId, clock, random, firstCaPem, log } = this.#deps;
     requirePreviousCaMs(previousCaMs);
     const barrier = this.#openBarrier();
-    const { nodes } = await this.status(signal);
-    const old = nodes.filter(({ progress }) => progress === 'too-old');
-    if (old.length > 0) {
-      throw new StrongroomError(
-        'cluster.change-refused',
-        `Cannot replace the CA: the release on ${old.map(({ member }) => member.name).join(', ')} is too old; update every node first`,
-      );
-    }
     const rotation = (before?.rotation ?? 0) + 1;
     const ca = await createClusterCa({ clusterId, rotation, clock, random });
     const nowMs = clock.wallMs();
@@ -311,8 +301,8 @@ export class CaRotation {
     let trust: CaTrust;
     try {
       trust = await this.#deps.query(node, signal);
-    } catch (error) {
-      return { progress: hasCode(error, 'request.invalid') ? 'too-old' : 'unreachable' };
+    } catch {
+      return { progress: 'unreachable' };
     }
     if (authority === undefined) return { progress: 'moved' };
     const { fingerprint = '', shown, proof } = trust;

@@ -6,7 +6,6 @@ import type { PeerCalls } from '../../cluster/peers/peer-exchange.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import type { ClusterAccess } from '../open-vault.ts';
 import { forwardToLeader } from './forward-to-leader.ts';
-import { hasVitalField, requireSameVersion } from './vital-fields.ts';
 
 /**
  * How long to wait for a leader, in election timeouts. Most elections are over by then, and the client of a node that
@@ -16,7 +15,7 @@ const LEADERLESS_TIMEOUTS = 1.5;
 
 /** Connects the vault of the main process to Raft and the other nodes. */
 export function clusterAccessOf(
-  parts: Needs<'space' | 'store' | 'records' | 'participation' | 'version'>,
+  parts: Needs<'space' | 'store' | 'records' | 'participation'>,
   keyring: KeyringKeeper,
   calls: Pick<PeerCalls, 'forward' | 'forwardTo' | 'report'>,
   vault: Late<RunningVault>,
@@ -53,12 +52,7 @@ export function clusterAccessOf(
         { first, self: identity.node },
         (node) => {
           guard.requireLeader(request.operation);
-          if (!hasVitalField(vault.get().operations.get(request.operation), request.payload))
-            return calls.forward(node, sent);
-          return calls.report(node, request.signal).then(({ version }) => {
-            requireSameVersion(parts.version, version);
-            return calls.forward(node, sent);
-          });
+          return calls.forward(node, sent);
         },
       );
       if (response !== undefined) {

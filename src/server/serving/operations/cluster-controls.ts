@@ -173,7 +173,7 @@ function changeControls(deps: ClusterControlsDeps) {
   return {
     async promote(context, { node }) {
       const member = requireMember(deps, node);
-      if (member.kind === 'replica') await refuseOldReplica(deps, member, context.signal);
+      if (member.kind === 'replica') await refuseSilentReplica(deps, member, context.signal);
       await changeKind(deps, member, 'voter', context.signal);
       await until(deps, () => membership(deps).voters.includes(node as NodeId), context.signal, {
         change: `promote node ${node}`,
@@ -311,17 +311,16 @@ function refuseReplica(member: Member): void {
   );
 }
 
-/** Refuses to promote a replica that does not answer or is too old to vote, which would block every later change. */
-async function refuseOldReplica(
+/** Refuses to promote a replica that does not answer, which would block every later change. */
+async function refuseSilentReplica(
   deps: ClusterControlsDeps,
   { node }: Member,
   signal: Cancellation,
 ): Promise<void> {
-  const report = (await deps.reports(signal)).get(node);
-  if (report?.details.completeAtMs !== undefined) return;
+  if ((await deps.reports(signal)).has(node)) return;
   throw new StrongroomError(
     'cluster.change-refused',
-    `Cannot promote node ${node}: ${report === undefined ? 'it is unreachable' : 'its version cannot turn a read replica into a voter; update it first'}`,
+    `Cannot promote node ${node}: it is unreachable`,
   );
 }
 

@@ -24,7 +24,7 @@ export function markRegional<Own extends Slot>(
   const all = nodes.flatMap((node) => node.slots);
   return slots.map((slot) => {
     const isSame = ({ name }: Slot) => name === slot.name;
-    // The text decides, because nodes of earlier releases refuse a report with another field.
+    // The text decides, because nodes refuse a report of a slot with another field.
     const isAbsent = [slot, ...local.filter(isSame)].every(
       ({ reason }) => reason === NOT_CONFIGURED,
     );

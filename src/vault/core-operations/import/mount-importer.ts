@@ -52,7 +52,6 @@ export function mountImporter(deps: {
     exists(c, path, mount) {
       const own = ownMountOf(c.storage, c.namespace.uuid, path);
       if (own !== undefined) return own.tuning !== undefined;
-      // The --check of older command lines never gets to `put`.
       if (defaultInTheWay(c, path, mount) === undefined) requireFit(c, path, mount, plugins());
       return false;
     },

@@ -275,7 +275,7 @@ const epoch = message('SealEpoch', {
 const caNode = message('SealCaNode', {
   node: { type: 'uint64', about: 'Node id' },
   name: { type: 'string', about: 'Its name' },
-  progress: { type: 'string', about: 'behind, trusts, moved, unreachable or too-old' },
+  progress: { type: 'string', about: 'behind, trusts, moved or unreachable' },
 });
 
 const caRotation = message('SealCaRotation', {

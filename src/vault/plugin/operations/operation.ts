@@ -97,8 +97,6 @@ export interface FieldSpec {
   readonly httpUnset?: 'left-out' | 'null';
   /** Marks a field that the last release lacks, with the coming release. */
   readonly since?: Release;
-  /** For a new field that is unsafe to ignore: a request with it is not forwarded to a leader of another version. */
-  readonly isVital?: true;
   readonly about: string;
 }
 

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { earliestMs, latestMs } from '../../../../src/lib/index.ts';
 import { clockFault } from '../../../../src/server/cluster/clock/clock-fault.ts';
 import { ClusterClock, DOUBT_MS } from '../../../../src/server/cluster/clock/cluster-clock.ts';
-import { readingOf } from '../../../../src/server/cluster/clock/watch-clock.ts';
 import { SteppedClock } from '../../../harness/stepped-clock.ts';
 
 const DAY_MS = 86_400_000;
@@ -231,17 +230,6 @@ it('a worker that starts on a wrong machine never takes the time of that machine
   clock.follow(FAR_MS);
   // Otherwise it would accept the tokens that a wrong clock has issued, which its main process refuses.
   expect(latestMs(clock)).toBe(machine.nowMs);
-});
-
-it('the clock of an earlier release follows from when it was last up to date', () => {
-  const details = { certificateEndsMs: 0 };
-  expect(readingOf({ details, lagMs: 0 }, 1_000)).toBeUndefined();
-  expect(
-    readingOf({ details: { ...details, completeAtMs: FAR_MS }, lagMs: 60_000 }, 1_000),
-  ).toEqual({
-    leadMs: FAR_MS + 59_000,
-    standing: 'started',
-  });
 });
 
 describe('an isolated node', () => {

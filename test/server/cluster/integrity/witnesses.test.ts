@@ -137,7 +137,7 @@ test('a leader without a witness proposes once its own check has passed, and ask
   expect(query).not.toHaveBeenCalled();
 });
 
-test('a voter of an earlier release does not overrule one that objects, and a cancelled write blocks no other', async () => {
+test('a voter that fails does not overrule one that objects, and a cancelled write blocks no other', async () => {
   const { leader, follower, status, propose, proposed, query } = await group();
   status.membership.voters.push(3);
   query.mockImplementation((node, request) =>
@@ -159,10 +159,4 @@ test('a write is not proposed in a later term than that in which it was decided'
   const result = propose(readingKey, never);
   status.term++;
   await expect(result).rejects.toMatchObject({ code: 'raft.not-leader' });
-});
-
-test('voters of an earlier release do not stop writes', async () => {
-  const { propose, proposed } = await group(() => Promise.reject(invalidRequest('unknown')));
-  await propose(readingKey, never);
-  expect(proposed).toHaveLength(1);
 });
