@@ -9,7 +9,7 @@
 // `test/system/release.slow.test.ts` checks that every import resolves and that no package is loaded twice.
 //
 // The build needs no particular release of Node. `npm start` and `npm test` install Node 24 from npm (`runtime/`) and
-// use it. Node 20.15 can run everything but the TypeScript sources, and starts more slowly.
+// use it. The target is Node 20.15, because the client library runs there, and shares modules with the rest.
 //
 // Starts are fast because Node stores the compiled modules in `dist/.compiled/`, or in `~/.cache/strongroom` if that
 // folder can't be written (`src/cli/compile-cache.ts`). Code that a start doesn't need, such as the clients for
@@ -141,7 +141,7 @@ async function buildRelease() {
   rmSync(dist, { recursive: true, force: true });
   const inputs = await bundle(dist, {
     'cli/run': 'src/cli/run.ts',
-    'client/index': 'src/client/index.ts',
+    'client/index': 'src/client/public.ts',
     'hsm/agent-main': 'src/hsm/process-main.ts',
     'sandbox/relay-main': 'src/delivery/sandbox/relay-main.ts',
     'sandbox/restore-main': 'src/delivery/sandbox/restore-main.ts',
@@ -161,6 +161,7 @@ async function buildRelease() {
   ];
   for (const path of copied) cpSync(join(root, 'src', path), join(dist, path), { recursive: true });
   declareTypes();
+  writeFileSync(join(dist, 'client/index.d.ts'), "export * from './public.js';\n");
   writeFileSync(
     join(dist, 'functions/index.d.ts'),
     "export * from '../client/functions/index.js';\n",

@@ -35,7 +35,7 @@ export async function packClient(outFolder: string): Promise<string> {
   try {
     const manifest = manifestOf(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));
     const { code, inputs } = await bundle();
-    const entries = ['client/index.d.ts', 'client/functions/index.d.ts'];
+    const entries = ['client/public.d.ts', 'client/functions/index.d.ts'];
     const types = clientTypes(root, entries, join(scratch, 'types'));
     const reference = '/// <reference lib="esnext.disposable" />\n/// <reference types="node" />\n';
     const files = new Map([
@@ -85,9 +85,9 @@ function manifestOf({
     license,
     type: 'module',
     engines,
-    types: './types/client/index.d.ts',
+    types: './types/client/public.d.ts',
     exports: {
-      '.': { types: './types/client/index.d.ts', default: './index.js' },
+      '.': { types: './types/client/public.d.ts', default: './index.js' },
       './functions': { types: './types/client/functions/index.d.ts', default: './functions.js' },
       './package.json': './package.json',
     },
@@ -97,7 +97,7 @@ function manifestOf({
 async function bundle() {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
-    entryPoints: { index: 'src/client/index.ts', functions: 'src/client/functions/index.ts' },
+    entryPoints: { index: 'src/client/public.ts', functions: 'src/client/functions/index.ts' },
     outdir: '.',
     write: false,
     chunkNames: 'modules/[hash]',

@@ -29,8 +29,6 @@ interface Usage {
   readonly args?: Readonly<Record<string, string | Flag>>;
   /** Flags as the help writes them, each with its description. */
   readonly flags?: Flags;
-  /** Another name of the command. */
-  readonly alias?: string;
   /** Whether the command runs if only the name of its group is typed. */
   readonly isDefault?: true;
   /** Whether the command can also print CSV. */

@@ -57,8 +57,7 @@ export function createProgram(io: CliIo, outcome: Outcome, args?: readonly strin
   const groups = new Map([['', program]]);
   for (const [typed, row] of strongroomCommands) {
     const words = typed.split(' ');
-    const names = [words[0], strongroomCommands.get(words[0] ?? '')?.alias];
-    if (words.length > 1 && args?.some((arg) => names.includes(arg)) === false) continue;
+    if (words.length > 1 && args?.some((arg) => arg === words[0]) === false) continue;
     const group = groups.get(words.slice(0, -1).join(' '));
     invariant(group !== undefined, 'write the command after its group', { typed });
     const command = commandOf(words.at(-1) ?? '', row).helpGroup(headingOf(typed));
@@ -81,7 +80,6 @@ function commandOf(name: string, row: StrongroomRow): Command {
   const command = new Command(name)
     .description(row.about)
     .allowUnknownOption(row.passesOn === true);
-  if (row.alias !== undefined) command.alias(row.alias);
   for (const [typed, { about, choices }] of declared(row.args)) {
     const argument = new Argument(typed, about);
     command.addArgument(choices === undefined ? argument : argument.choices(choices));

@@ -8,11 +8,7 @@ export {
 } from './cache/delivery-reports.ts';
 export { type Login, likelyLogin } from './cache/login-source.ts';
 export type { SecretCopy } from './cache/read-secret.ts';
-export {
-  KeptLogin,
-  type RenewedLoginParts,
-  type RenewedLoginParts as KeptLoginParts,
-} from './cache/renewed-login.ts';
+export { KeptLogin } from './cache/renewed-login.ts';
 export {
   type CopyOptions,
   SecretCopies,

@@ -15,7 +15,7 @@ import { type VaultCall, vaultForm } from '../vault-compat/form.ts';
 const id = { '<lease>': 'its id, as returned with the credentials' };
 
 export const leaseCommands: CommandTable = {
-  lease: { about: 'look up, renew and revoke leases, such as database logins', alias: 'leases' },
+  lease: { about: 'look up, renew and revoke leases, such as database logins' },
   'lease lookup': {
     about: 'show when a lease expires',
     args: id,

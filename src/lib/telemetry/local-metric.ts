@@ -21,7 +21,6 @@ export class LocalMetric<Series> {
   readonly type: 'counter' | 'gauge' | 'histogram';
   readonly aggregator = 'sum';
   readonly #labelNames: readonly string[];
-  readonly #alsoAs: NonNullable<MetricOptions['alsoAs']>;
   readonly #series = new Map<string, { readonly labels: Labels; readonly series: Series }>();
   readonly #make: () => Series;
   readonly #exportSeries: ExportSeries<Series>;
@@ -31,7 +30,7 @@ export class LocalMetric<Series> {
 
   constructor(
     type: 'counter' | 'gauge' | 'histogram',
-    { name, help, labels = [], alsoAs = [] }: MetricOptions,
+    { name, help, labels = [] }: MetricOptions,
     deps: {
       readonly make: () => Series;
       readonly exportSeries: ExportSeries<Series>;
@@ -41,7 +40,6 @@ export class LocalMetric<Series> {
     this.help = help;
     this.type = type;
     this.#labelNames = labels;
-    this.#alsoAs = alsoAs;
     this.#make = deps.make;
     this.#exportSeries = deps.exportSeries;
     // A metric without labels is visible from the start, at zero.
@@ -51,15 +49,6 @@ export class LocalMetric<Series> {
   registerIn(registry: Registry): this {
     // The registry uses only the name and `get` of a metric.
     registry.registerMetric(this as unknown as Metric);
-    for (const { name, labels = this.#labelNames } of this.#alsoAs) {
-      const { type, aggregator } = this;
-      const help = `The same as ${this.name}`;
-      const get = () => {
-        const values = this.#values(name, labels);
-        return Promise.resolve({ name, help, type, aggregator, values });
-      };
-      registry.registerMetric({ name, help, type, aggregator, get } as unknown as Metric);
-    }
     return this;
   }
 
@@ -88,16 +77,10 @@ export class LocalMetric<Series> {
   /** Called by prom-client's registry. */
   get(): Promise<unknown> {
     const { name, help, type, aggregator } = this;
-    const values = this.#values(name, this.#labelNames);
+    const values = [...this.#series.values()].flatMap(({ labels, series }) =>
+      this.#exportSeries(series, labels, name),
+    );
     return Promise.resolve({ name, help, type, aggregator, values });
-  }
-
-  /** The values under the names of the metric and its labels, or under earlier ones. */
-  #values(name: string, labelNames: readonly string[]): readonly ExportedValue[] {
-    return [...this.#series.values()].flatMap(({ labels, series }) => {
-      const renamed = this.#labelNames.map((own, at) => [labelNames[at] ?? own, labels[own]]);
-      return this.#exportSeries(series, Object.fromEntries(renamed) as Labels, name);
-    });
   }
 
   #keyOf(labels: Labels | undefined): string {

@@ -21,8 +21,6 @@ export interface MetricOptions {
   readonly name: string;
   readonly help: string;
   readonly labels?: readonly string[];
-  /** Names for the same numbers from earlier releases. Their labels may have other names, in the same order. */
-  readonly alsoAs?: readonly { readonly name: string; readonly labels?: readonly string[] }[];
 }
 
 /** Creates instruments. The same name always returns the same instrument. */

@@ -43,23 +43,20 @@ export class RequestMetrics {
       name: 'strongroom_vault_requests_total',
       help: 'Requests served on this node, by operation and outcome',
       labels: ['operation', 'outcome'],
-      alsoAs: [{ name: 'strongroom_api_calls_total', labels: ['operation', 'code'] }],
     });
     this.#seconds = metrics.histogram({
       name: 'strongroom_vault_request_seconds',
       help: 'Time from the decoded request to the response, by operation',
       labels: ['operation'],
       buckets: SECONDS,
-      alsoAs: [{ name: 'strongroom_api_call_seconds' }],
     });
-    this.#inFlight = metrics.gauge({
-      name: 'strongroom_vault_requests_in_flight',
-      help: 'Requests in progress on this node, including those that other nodes have forwarded',
-      alsoAs: [
-        { name: 'strongroom_api_in_flight_calls' },
-        { name: 'strongroom_vault_requests_in_flight_count' },
-      ],
-    });
+    const help =
+      'Requests in progress on this node, including those that other nodes have forwarded';
+    // The dashboards use the first name, and the manual's page on limits the second.
+    this.#inFlight = [
+      metrics.gauge({ name: 'strongroom_vault_requests_in_flight', help }),
+      metrics.gauge({ name: 'strongroom_api_in_flight_calls', help }),
+    ];
     this.#fetches = metrics.counter({
       name: 'strongroom_fetches_total',
       help: 'Reads of stored secrets and passwords: "ok", "refused" because of the client, or "failed"',
@@ -108,7 +105,7 @@ export class RequestMetrics {
   }
 
   inFlight(count: number): void {
-    this.#inFlight.set(count);
+    for (const gauge of this.#inFlight) gauge.set(count);
   }
 }
 

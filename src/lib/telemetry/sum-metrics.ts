@@ -8,7 +8,6 @@ const PARTS = new Set([
   'process_resident_memory_bytes',
   'strongroom_api_open_streams',
   'strongroom_vault_requests_in_flight',
-  'strongroom_vault_requests_in_flight_count',
   'strongroom_api_in_flight_calls',
 ]);
 

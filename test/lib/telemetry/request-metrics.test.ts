@@ -2,31 +2,23 @@ import { expect, test } from 'vitest';
 import { StrongroomError } from '../../../src/lib/index.ts';
 import { promMetrics, RequestMetrics } from '../../../src/lib/telemetry/index.ts';
 
-test('each measurement is also exported under the names and labels of earlier releases', async () => {
+test('requests are counted by operation and outcome, timed, and shown while they run', async () => {
   const metrics = promMetrics();
   const requests = new RequestMetrics(metrics);
   requests.inFlight(7);
   requests.of('kv.get').finished(0.3, undefined);
   requests.refused('kv.get', new Error('of no known kind'));
   const text = await metrics.text();
-  for (const name of [
-    'vault_requests_in_flight',
-    'vault_requests_in_flight_count',
-    'api_in_flight_calls',
-  ])
+  for (const name of ['vault_requests_in_flight', 'api_in_flight_calls'])
     expect(text).toContain(`\nstrongroom_${name} 7\n`);
-  for (const [name, label] of [
-    ['vault_requests_total', 'outcome'],
-    ['api_calls_total', 'code'],
-  ]) {
-    expect(text).toContain(`\nstrongroom_${name}{operation="kv.get",${label}="ok"} 1\n`);
-    expect(text).toContain(`\nstrongroom_${name}{operation="kv.get",${label}="node.internal"} 1\n`);
-  }
-  for (const name of ['vault_request_seconds', 'api_call_seconds']) {
-    expect(text).toContain(`\nstrongroom_${name}_bucket{le="0.25",operation="kv.get"} 0\n`);
-    expect(text).toContain(`\nstrongroom_${name}_bucket{le="0.5",operation="kv.get"} 1\n`);
-    expect(text).toContain(`\nstrongroom_${name}_count{operation="kv.get"} 1\n`);
-  }
+  for (const line of [
+    'requests_total{operation="kv.get",outcome="ok"} 1',
+    'requests_total{operation="kv.get",outcome="node.internal"} 1',
+    'request_seconds_bucket{le="0.25",operation="kv.get"} 0',
+    'request_seconds_bucket{le="0.5",operation="kv.get"} 1',
+    'request_seconds_count{operation="kv.get"} 1',
+  ])
+    expect(text).toContain(`\nstrongroom_vault_${line}\n`);
 });
 
 test("fetches and refusals are counted from 0, and only the vault's own failures count against it", async () => {

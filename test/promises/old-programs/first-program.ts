@@ -8,13 +8,12 @@ import type {
   StrongroomClient,
   UnaryName,
   WatchBatch,
-} from '../../../src/client/index.ts';
+} from '../../../src/client/public.ts';
 
-type Module = typeof import('../../../src/client/index.ts');
+type Module = typeof import('../../../src/client/public.ts');
 
 /**
- * A program for the client of the first release. Half of the test is that it still compiles. New features may
- * be added to it, but existing lines never change.
+ * A program that follows the last release's manual. Half of the test is that it still compiles.
  */
 export async function firstProgram(
   { connect }: Module,

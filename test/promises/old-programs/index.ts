@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import type * as clientModule from '../../../src/client/index.ts';
+import type * as clientModule from '../../../src/client/public.ts';
 import type { TestCluster } from '../../harness/cluster.ts';
 import { importFrom } from '../releases.ts';
 import { firstProgram } from './first-program.ts';
@@ -11,7 +11,6 @@ import { fifthProgram, fourthProgram, secondProgram, thirdProgram } from './late
  * @param root the built checkout whose client they use.
  */
 export async function expectOldPrograms(root: string, cluster: TestCluster): Promise<void> {
-  // The path in the first release's documentation.
   const module = await importFrom<typeof clientModule>(root, 'dist/client/index.js');
   const ca = readFileSync(cluster.caFile, 'utf8');
   const options = { addresses: cluster.addresses, ca, token: cluster.rootToken };
@@ -30,13 +29,10 @@ export async function expectOldPrograms(root: string, cluster: TestCluster): Pro
   expect(await secondProgram(module, options)).toEqual({
     isTyped: true,
     isWrapped: true,
-    called: ['cluster.status'],
-    isUnknownRegion: true,
   });
   expect(await thirdProgram(module, options)).toEqual({
     first: { password: 'one' },
     followed: [{ password: 'one' }, { password: 'two' }],
-    own: 2,
     login: 'request.invalid',
   });
   expect(

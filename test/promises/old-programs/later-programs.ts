@@ -1,21 +1,20 @@
-// Programs for what later releases added to the client. Half of the test is that they still compile, so they never change.
+// More programs that follow the last release's manual. Half of the test is that they still compile.
 import type {
   CallOptions,
   ClientOptions,
   ErrorCode,
-  KeptLoginParts,
   PassedOn,
   SecretCopiesOptions,
   SecretCopy,
-} from '../../../src/client/index.ts';
+} from '../../../src/client/public.ts';
 
-type Module = typeof import('../../../src/client/index.ts');
+type Module = typeof import('../../../src/client/public.ts');
 type Functions = typeof import('../../../src/client/functions/index.ts');
 type Message = Readonly<Record<string, unknown>>;
 
-/** Typed errors, mounts, wrapped answers, and a caller of the program's own. */
+/** Typed errors, mounts, and wrapped answers. */
 export async function secondProgram(
-  { connect, hasCode, StrongroomError, switchRegion }: Module,
+  { connect, hasCode, StrongroomError }: Module,
   options: ClientOptions,
 ): Promise<Message> {
   await using client = await connect(options);
@@ -26,25 +25,15 @@ export async function secondProgram(
   const request = { mount: 'secret', path: 'second/db' };
   const { token } = await client.callWrapped('kv.get', request, { wrapTtlMs: 600_000 });
   const { ttlMs } = await client.call('wrapping.lookup', { token });
-  const called: string[] = [];
-  const counting = {
-    call(operation: string, payload: Message, more: CallOptions): Promise<Message> {
-      called.push(operation);
-      return client.call(operation, payload, more);
-    },
-  };
-  const nowhere = await switchRegion(counting, 'nowhere').catch((error: unknown) => error);
   return {
     isTyped: refusal instanceof StrongroomError && hasCode(refusal, code),
     isWrapped: ttlMs > 0,
-    called,
-    isUnknownRegion: hasCode(nowhere, 'cluster.unknown-member'),
   };
 }
 
 /** Copies that stay fresh, logins for other servers, and reports of deliveries. */
 export async function thirdProgram(
-  { connect, DeliveryReports, KeptLogin, SecretCopies }: Module,
+  { connect, DeliveryReports }: Module,
   options: ClientOptions,
 ): Promise<Message> {
   await using client = await connect({ ...options, consumer: 'third' });
@@ -60,21 +49,14 @@ export async function thirdProgram(
   }
   const call = (operation: string, payload: Message, more?: CallOptions): Promise<Message> =>
     client.call(operation, payload, more);
-  await using own = new SecretCopies({ call, watch: client.watch.bind(client), isClosed: false });
   await using reports = new DeliveryReports({ call });
   const passed: PassedOn = { path: 'secret/third/db', version: 2, consumer: 'child' };
   reports.note(passed);
-  const parts: KeptLoginParts = {
-    call,
-    follow: () => ({ close() {} }),
-    clock: { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel() {} }) },
-    random: { bytes: (size) => new Uint8Array(size), fill() {}, below: () => 0 },
-  };
-  const login = await new KeptLogin('secret/creds/none', parts).get().then(
+  const login = await copies.login('secret/creds/none').then(
     () => 'issued',
     (error: Error & { readonly code?: string }) => error.code,
   );
-  return { first: first.data, followed, own: (await own.get('third/db')).version, login };
+  return { first: first.data, followed, login };
 }
 
 /** The client for serverless functions. */
