@@ -126,7 +126,7 @@ function installPackages() {
   writeFileSync(stamp, withTests ? `${lock} with-tests` : lock);
 }
 
-/** Tests run the build on the oldest Node that an installation may have. */
+/** Tests run the client library on the oldest Node that a program may have. */
 function installOldestNode() {
   const folder = 'node_modules/.oldest-node';
   if (existsSync(`${folder}/node_modules/.bin/node`)) return;

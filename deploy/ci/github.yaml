@@ -11,5 +11,7 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 24 }
       - run: npm install --global "${{ vars.STRONGROOM_PACKAGE }}"
       - run: strongroom run -- npm test

@@ -6,13 +6,13 @@ import { fileURLToPath } from 'node:url';
 
 /**
  * Lets Node cache the compiled code of a build's modules, so that the next start is faster. Only the owner of the
- * program or of the process can write to the folder, because the cached code is executed. Node 20 has no such cache.
+ * program or of the process can write to the folder, because the cached code is executed.
  *
  * @param main the main module of the program.
  * @returns the folder of the cache, if there is one.
  */
 export function enableCompileCache(main: string): string | undefined {
-  if (nodeModule.enableCompileCache === undefined || !main.endsWith('.js')) return undefined;
+  if (!main.endsWith('.js')) return undefined;
   const { ENABLED, ALREADY_ENABLED } = nodeModule.constants.compileCacheStatus;
   const enable = (folder: string) => {
     const { status } = nodeModule.enableCompileCache(folder);

@@ -6,6 +6,13 @@ import { enableCompileCache } from './compile-cache.ts';
 import { everydayCommand } from './everyday/everyday-command.ts';
 import { runEveryday } from './everyday/run-everyday.ts';
 
+const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+if (major < 24 || (major === 24 && minor < 9)) {
+  const advice = "Install Node 24.9 or newer, or use the release's executable";
+  process.stderr.write(`Error: Cannot run on Node ${process.versions.node}. ${advice}\n`);
+  process.exit(1);
+}
+
 const isBuilt = import.meta.url.endsWith('.js');
 // The executable's cache is below HOME, so that variable would decide which code a node runs.
 const isReleasedNode =

@@ -1,4 +1,4 @@
-/** A promise together with its `resolve` and `reject`. (`Promise.withResolvers` is missing in Node 20.) */
+/** A promise together with its `resolve` and `reject`. The client library runs on Node 20, which lacks `Promise.withResolvers`. */
 export interface Deferred<T> {
   readonly promise: Promise<T>;
   readonly resolve: (value: T) => void;

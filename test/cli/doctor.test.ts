@@ -255,12 +255,6 @@ it.each<[string, Answers, string, RegExp]>([
     /^Node b has the profile vault-compat$/,
   ],
   [
-    'a node on a release of Node.js that gets no security fixes',
-    { 'cluster.host': () => ({ takenAtMs: Date.now(), nodeRelease: '20.15.0' }) },
-    'runtime',
-    /Node a runs on Node\.js 20\.15\.0/,
-  ],
-  [
     'that it may not see the seal slots',
     { 'seal.status': { state: 'unsealed' } },
     'restart',

@@ -142,8 +142,12 @@ test('a command works without a cache', () => {
   expect(getPassword({ NODE_DISABLE_COMPILE_CACHE: '1' })).toBe(PASSWORD);
 });
 
-test.skipIf(oldestNode === undefined)('a command works on the oldest Node', () => {
-  const program = [oldestNode ?? '', main];
-  expect(getPassword({}, program)).toBe(PASSWORD);
-  expect(run(['read', 'secret/data/db'], {}, program).stdout).toContain(PASSWORD);
-});
+test.skipIf(oldestNode === undefined)(
+  'a command refuses a Node that is too old, and says what to install',
+  () => {
+    expect(run(['read', 'secret/data/db'], {}, [oldestNode ?? '', main])).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('Install Node 24.9 or newer'),
+    });
+  },
+);

@@ -18,8 +18,6 @@ const CLOCKS_APART_MS = 1_000;
 const OWN_CLOCK_APART_MS = 60_000;
 /** A node's certificate with less time left is reported. Normally it is renewed with 30 days left. */
 const CERTIFICATE_LEFT_MS = 20 * DAY_MS;
-/** The oldest release line of Node.js that still gets security fixes. */
-const NODE_RELEASE_MIN = 24;
 /** An audit target that is this many records behind probably receives nothing. */
 const BEHIND_MAX = 10_000;
 
@@ -238,28 +236,6 @@ export const clusterChecks: readonly Check[] = [
         found,
         mend: 'repair the time service of the machine that is wrong, and restart no node before. Check on each: chronyc tracking',
       }));
-    },
-  },
-  {
-    id: 'runtime',
-    fromDay: 1,
-    isOfCluster: true,
-    isOfEachNode: true,
-    subject: 'Node.js releases',
-    about: 'Every node runs on a supported release of Node.js',
-    problem: 'A node runs on an unsupported release of Node.js',
-    why: 'Older releases get no security fixes, and requests take more processor time',
-    async look(facts) {
-      const hosts = [...(await facts.ofEachNode('cluster.host'))];
-      return hosts.flatMap(([name, { nodeRelease: release }]) => {
-        if (Number.parseInt(release, 10) >= NODE_RELEASE_MIN) return [];
-        return [
-          {
-            found: `Node ${safeForTerminal(name)} runs on Node.js ${safeForTerminal(release)}`,
-            mend: 'use the new unit, deploy/systemd/strongroom.service: it starts the Node.js that comes with Strongroom',
-          },
-        ];
-      });
     },
   },
   {

@@ -57,7 +57,7 @@ export function requireMlDsa(): void {
   isAvailable ??= opensKey();
   if (!isAvailable)
     throw invalidRequest(
-      `Cannot use an ML-DSA key: this node runs on Node ${process.versions.node}, which lacks the algorithm. Run every node on Node 24.6 or later, or use the release's executable`,
+      "Cannot use an ML-DSA key: the OpenSSL of this node's Node.js lacks the algorithm. Use the release's executable on every node",
     );
 }
 

@@ -1,8 +1,6 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { NodeShim, otherBuild } from '../../../chaos/index.ts';
-import { launchHere } from '../../../src/cli/local-cluster/index.ts';
-import { oldestNode } from '../../harness/oldest-node.ts';
 import type { ProductionCluster } from '../../harness/production/production-cluster.ts';
 import { hasMonitoring, startMonitoring } from '../../harness/servers/monitoring.ts';
 import type { Case } from './case.ts';
@@ -42,23 +40,6 @@ export const nodeCases: readonly Case<ProductionCluster>[] = [
       const undo = await restart(c, REPLICA, {}, { program: await otherBuild(c.folder) });
       await mend('builds', /vault-4 runs/, async (advice) => {
         advice.says(/install the same build on all nodes, and restart them/);
-        await undo();
-      });
-    },
-  },
-  {
-    name: 'a node runs on an old Node.js',
-    checks: ['runtime'],
-    canRun: oldestNode !== undefined,
-    async play(c, mend) {
-      const undo = await restart(
-        c,
-        REPLICA,
-        {},
-        { launch: (program) => launchHere({ ...program, runtime: oldestNode }) },
-      );
-      await mend('runtime', /vault-4 runs on Node.js 20/, async (advice) => {
-        advice.says(/starts the Node.js that comes with Strongroom/);
         await undo();
       });
     },

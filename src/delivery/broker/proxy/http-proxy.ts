@@ -56,7 +56,7 @@ export class HttpProxy {
     requireHostHeader: false,
     // Uploads may take long. A silent connection is closed.
     requestTimeout: 0,
-    // Some clients offer HTTP/2 in this way, and are content with HTTP/1.1. Node 20 ignores this setting.
+    // Some clients offer HTTP/2 in this way, and are content with HTTP/1.1.
     shouldUpgradeCallback: isWebSocket,
   });
 

@@ -159,12 +159,7 @@ let usual: readonly string[] | undefined;
 
 /** Returns the CA certificates of the system and of Node. Reading them takes a while. */
 function defaultCertificates(): readonly string[] {
-  // `getCACertificates` is missing in Node 20.
-  const { getCACertificates }: Partial<typeof tls> = tls;
-  usual ??=
-    getCACertificates === undefined
-      ? tls.rootCertificates
-      : [...new Set([...getCACertificates('default'), ...getCACertificates('system')])];
+  usual ??= [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])];
   return usual;
 }
 

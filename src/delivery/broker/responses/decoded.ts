@@ -9,8 +9,7 @@ const decoders: ReadonlyMap<string, () => Transform> = new Map(
     'x-gzip': () => zlib.createGunzip(),
     deflate: () => zlib.createInflate(),
     br: () => zlib.createBrotliDecompress(),
-    // zstd is missing in Node 20.
-    ...('createZstdDecompress' in zlib ? { zstd: () => zlib.createZstdDecompress() } : {}),
+    zstd: () => zlib.createZstdDecompress(),
   }),
 );
 

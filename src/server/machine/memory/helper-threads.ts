@@ -9,8 +9,7 @@ const NICENESS_MAX = 19;
 
 /**
  * Lowers the priority of V8's helper threads on a small Linux machine. They all mark and sweep at once in a full
- * collection, and would leave the main thread a third of a core for that time. Node 20 doesn't name them, so their
- * priority doesn't change there.
+ * collection, and would leave the main thread a third of a core for that time.
  */
 export function lowerHelperThreads(): void {
   if (process.platform !== 'linux' || availableParallelism() > HELPER_THREADS) return;
