@@ -46,19 +46,6 @@ tests:
               summary: No node serves clients, or none did for a while
               description: At this rate, the 30-day error budget is used up within days.
               runbook: /user/docs/guides/operations/monitoring.md#clients-are-not-served
-  - name: nodes of an older release, which do not say whether they serve, count as serving while one leads
-    interval: 10s
-    input_series:
-      - series: up{job="strongroom",cluster="east",instance="a"}
-        values: 1x60
-      - series: strongroom_raft_is_leader{job="strongroom",cluster="east",instance="a"}
-        values: 1x60
-    promql_expr_test:
-      - eval_time: 10m
-        expr: strongroom:unserved:ratio
-        exp_samples:
-          - labels: strongroom:unserved:ratio{cluster="east"}
-            value: 0
   - name: fetches that fail page when they are many, wait for the morning when few, and are ignored when rare
     interval: 1m
     input_series:

@@ -7,12 +7,10 @@ groups:
   - name: strongroom-objectives
     rules:
       # Unreachable nodes export no series, so fall back on the scrape's own series.
-      # Nodes of an older release only report whether they lead.
       - record: strongroom:unserved:ratio
         expr: >-
           1 - (
             max by (cluster) (strongroom_serving_ratio)
-            or max by (cluster) (strongroom_raft_is_leader)
             or max by (cluster) (up{job="strongroom"}) * 0
           )
       - record: strongroom:fetches:rate5m

@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -367,20 +367,13 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
     expect(configIn(all, 'east-0').bootstrap).toBe(false);
   });
 
-  it('moves the audit file only in pods with its volume, which also start after a rollback to 0.3.0', async () => {
+  it('moves the audit file only in pods with its volume', async () => {
     const pods = await ChartPods.open();
-    const shared = (name: string) => join(pods.folder, 'strongroom', name);
     const own = () => readFileSync(join(pods.folder, 'strongroom-1', 'etc', 'node.yaml'), 'utf8');
     const mountPath = temporaryFolder();
     const server = { auditStorage: { enabled: true, mountPath } };
     await pods.apply({ server });
-    const earlier = readFileSync(shared('strongroom-1.yaml'), 'utf8');
     expect(objectIn(chartWith(server), 'ConfigMap').data['node.yaml']).not.toContain(mountPath);
-    rmSync(shared('addresses.json'));
-    writeFileSync(
-      shared('node.yaml'),
-      earlier.replace(mountPath, join(pods.folder, 'strongroom-1', 'data')),
-    );
     await pods.create('strongroom-1');
     const config = parseNodeConfig(own(), 'test');
     expect(config.join?.addresses).toHaveLength(3);

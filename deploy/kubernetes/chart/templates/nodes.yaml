@@ -98,11 +98,9 @@ spec:
             - |
               first=false
               if [ "$POD" = {{ $name }}-0 ]; then first=true; fi
-              template=/template/node.yaml
-              # After a rollback to the chart of 0.3.0, only the shared file has the addresses.
-              addresses=`cat /strongroom/newest/addresses.json 2> /dev/null` || template=/strongroom/newest/node.yaml
+              addresses=`cat /strongroom/newest/addresses.json`
               sed "s/@POD@/$POD/g; s/@KIND@/{{ $kind }}/; s/@FIRST@/$first/; s/@ADDRESSES@/$addresses/" \
-                $template > /etc/strongroom/node.yaml
+                /template/node.yaml > /etc/strongroom/node.yaml
 {{- with $plan.auditFolder }}
               # The shared file keeps the usual path, because pods without this volume may read it.
               sed -i 's|"/var/lib/strongroom/audit.log"|"{{ . }}/audit.log"|' /etc/strongroom/node.yaml

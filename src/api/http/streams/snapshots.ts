@@ -32,7 +32,7 @@ export function snapshotRoutes(controls: SnapshotControls): readonly DirectRoute
     },
     upload('', { foreign: false, dryRun: false, except: [] }),
     upload('-force', { foreign: true, dryRun: false, except: [] }),
-    // These are paths, because an older leader would ignore a parameter, and restore without it.
+    // These are paths, because a server that doesn't know a parameter would ignore it, and restore without it.
     upload('-dry-run', { dryRun: true, except: [] }),
     upload('-carry-forward', { dryRun: false, carryForward: true, except: [] }),
     upload('-carry-forward-except', { carryForward: true }),

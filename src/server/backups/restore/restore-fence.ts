@@ -17,9 +17,7 @@
  *   have missed a whole restore, so its entries also expect the keyring, which the restore of every release writes.
  * - a lost disk, because a node that installs another node's state counts that as a restore.
  * - a wrong clock, because no time is used.
- * - mixed releases, because the conditions are ordinary reads, which every release checks when it applies an entry. An
- *   older leader has no fence. But its election ends this restore, and the next attempt replaces the content that
- *   it wrote. A restore that an older leader runs itself is not fenced.
+ * - mixed releases, because the conditions are ordinary reads, which every release checks when it applies an entry.
  */
 import { systemKey } from '../../../barrier/index.ts';
 import { equalBytes, StrongroomError } from '../../../lib/index.ts';
