@@ -15,6 +15,23 @@ interface Break {
   readonly what: RegExp;
 }
 
+const CLIENT_INTERNALS = [
+  'KeptLogin',
+  'KeptLoginParts',
+  'RenewedLoginParts',
+  'likelyLogin',
+  'switchRegion',
+  'failureOfCall',
+  'PipelinedCall',
+  'PipelineProtocol',
+  'PipelineSessionOptions',
+  'protocolOfClients',
+  'Lookup',
+  'shareHostNames',
+  'sharedLookup',
+  'systemLookup',
+];
+
 /** The breaks by which users gain. Each has an upgrade step, which says why. */
 export const BREAKS: readonly Break[] = [
   {
@@ -47,6 +64,18 @@ export const BREAKS: readonly Break[] = [
     after: '3dad9d2c0',
     step: '`strongroom vault` prints only the JSON that Vault prints',
     what: /\| vault list .* -detailed identity\/\w+\/id \| output/,
+  },
+  {
+    after: '3dad9d2c0',
+    step: "Names that the manual didn't show are gone",
+    what: new RegExp(
+      [
+        `^(?:client exports: lost|(?:type|value) client) (?:${CLIENT_INTERNALS.join('|')})\\b`,
+        '^client exports: lost SecretCopies$',
+        '^command strongroom lease: lost alias:leases$',
+        '^metric strongroom_(?:api_call_seconds|api_calls_total|vault_requests_in_flight_count): is gone$',
+      ].join('|'),
+    ),
   },
 ];
 
@@ -85,6 +114,11 @@ const CORRECTIONS: readonly Difference[] = [
   },
   // Vault and all other releases answer 204, which some clients require.
   { releases: ['0b370333e'], what: /\bDELETE plain\/\S+ \| status was 200, is 204$/ },
+  // Only nodes of 0.1.0 spoke this protocol, and only among themselves.
+  {
+    releases: ['3dad9d2c0'],
+    what: /"strongroom\/internal\/v1\/forward(?:_request|ing)\.proto" was deleted/,
+  },
   // No variable had this name. It was the end of STRONGROOM_DEV_VAULT_COMPAT, which stays.
   { releases: ['3dad9d2c0'], what: /^variable VAULT_COMPAT: is gone$/ },
   // These names and values of rules were accepted, but matched nothing.

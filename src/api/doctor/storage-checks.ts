@@ -6,6 +6,7 @@ const ofEachNode = {
   isOfCluster: true,
   isOfEachNode: true,
   isAdvice: true,
+  applies: async (facts: Facts) => (await runningNodes(facts)).length > 0,
 } as const;
 
 export const storageChecks: readonly Check[] = [

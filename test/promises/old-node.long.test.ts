@@ -1,5 +1,7 @@
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../harness/cluster.ts';
+import { strongroom } from '../harness/command.ts';
 import { buildRelease, programIn } from './build-release.ts';
 import { restartWith } from './restart-with.ts';
 
@@ -26,4 +28,24 @@ test('a connection that 0.2.0 stored with an unsupported protection can be chang
     await expect(put(name, { password: 'new' })).rejects.toThrow('not supported');
     await put(name, { connectionUrl: connectionUrl.replace(/\?.*/, '') });
   }
+});
+
+test('commands refuse a node before the previous release, name the way, and change nothing', async () => {
+  const program = programIn(await buildRelease('0b370333e'));
+  await using cluster = await TestCluster.start({ voters: 1, program });
+  for (const line of [
+    'kv put secret/a n=1',
+    'write secret/data/a data=1',
+    'kv get secret/a',
+    'status',
+    'operator rotate root',
+    `operator snapshot save ${join(cluster.folder, 'all.snapshot')}`,
+  ])
+    expect({ line, ...(await strongroom(cluster, line.split(' '))) }).toMatchObject({
+      line,
+      status: 2,
+      err: expect.stringMatching(/runs\s+Strongroom\s+0\.2\.0.*stop\s+all\s+nodes/s),
+    });
+  const client = await cluster.client();
+  await expect(client.kv.get('a')).rejects.toMatchObject({ code: 'kv.not-found' });
 });
