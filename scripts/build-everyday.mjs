@@ -13,7 +13,7 @@ const UNREACHABLE = /\/(?:(?:server|migration)\/index|run-brokered|run-vault|pro
 /** The imports of those in `other.js`: one for `--show-policy`, and two for `strongroom vault`. */
 const GUARDED = ['../../server/index.ts', './procedures.ts', './vault-compat/run-vault.ts'];
 /** Every command needs these. */
-const BUNDLED = /^(?:commander|protobufjs\/.*|long)$/;
+const BUNDLED = /^(?:commander|protobufjs\/.*|long|@exodus\/bytes\/.*)$/;
 
 /** @returns the source files in the bundle. */
 export async function buildEveryday(root, outdir) {

@@ -71,7 +71,7 @@ const shortBcryptTurns = {
   name: 'short-bcrypt-turns',
   setup({ onLoad }) {
     onLoad({ filter: /node_modules.bcryptjs.index\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(/(?<=var MAX_EXECUTION_TIME = )100/, '2'),
+      contents: rewritten(path, 'var MAX_EXECUTION_TIME = 100;', 'var MAX_EXECUTION_TIME = 2;'),
     }));
   },
 };
@@ -124,7 +124,8 @@ const ownNativeCode = {
       resolveDir: root,
     }));
     onLoad({ filter: /node_modules.pkcs11js.index\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(
+      contents: rewritten(
+        path,
         'require("./build/Release/pkcs11.node")',
         `${loader}.loadNative('pkcs11')`,
       ),
@@ -135,6 +136,15 @@ const ownNativeCode = {
 
 if (flags.chaos) await buildChaos();
 else await buildRelease();
+
+/** Returns a package's file with one passage replaced. @throws Error unless the file has that passage exactly once. */
+function rewritten(path, passage, replacement) {
+  const parts = readFileSync(path, 'utf8').split(passage);
+  if (parts.length === 2) return parts.join(replacement);
+  throw new Error(
+    `${path} has ${parts.length - 1} times "${passage}": adapt scripts/build.mjs to its release`,
+  );
+}
 
 async function buildRelease() {
   const dist = join(root, 'dist');

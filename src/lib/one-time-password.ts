@@ -1,7 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { base32 } from './base32.ts';
-
-const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
+import { base32nopad } from '@scure/base';
 
 /** How codes are computed from a key and the time (RFC 6238). */
 export interface CodeForm {
@@ -46,15 +44,14 @@ export function stepOfCode(
 
 /** The key as authenticator apps expect it (RFC 4648 6), without padding. */
 export function otpKeyText(key: Uint8Array): string {
-  return base32(key, ALPHABET);
+  return base32nopad.encode(key);
 }
 
 /** Decodes a base32 key (RFC 4648 6), also in groups and in lowercase; undefined if it is invalid. */
 export function otpKeyOfText(text: string): Uint8Array | undefined {
   const letters = text.replace(/[\s-]/g, '').replace(/=+$/, '').toUpperCase();
   if (!/^[A-Z2-7]{2,}$/.test(letters)) return undefined;
-  const bits = Array.from(letters)
-    .map((letter) => ALPHABET.indexOf(letter).toString(2).padStart(5, '0'))
-    .join('');
-  return Uint8Array.from(bits.match(/.{8}/g) ?? [], (byte) => Number.parseInt(byte, 2));
+  // Services also issue random letters as keys. Apps drop the bits that don't fill a byte, which the library would refuse.
+  const filled = letters.padEnd(Math.ceil(letters.length / 8) * 8, 'A');
+  return base32nopad.decode(filled).slice(0, Math.floor((letters.length * 5) / 8));
 }

@@ -1,12 +1,13 @@
+import { constants } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { pathToFileURL } from 'node:url';
+import type { Zippable, ZippableFile } from 'fflate';
 import { childProgram, listProgramFolder, readProgramFile, utf8Bytes } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { destinationOf } from '../output/destination.ts';
 import { writeTo } from '../output/write-file.ts';
-import type { ZippedFile } from '../output/zip.ts';
 
 export const lambdaLayerCommands: CommandTable = {
   'lambda-layer': {
@@ -43,16 +44,24 @@ async function writeLayer(cli: Cli, file = 'strongroom-lambda.zip'): Promise<voi
   const modules = listProgramFolder(folder)
     .filter((name) => name.endsWith('.js'))
     .sort();
-  const files: ZippedFile[] = [
-    { name: LAUNCHER, content: utf8Bytes(SCRIPT), isExecutable: true },
-    { name: `${FOLDER}/package.json`, content: utf8Bytes('{"type":"module"}\n') },
-  ];
+  const files: Zippable = {
+    [LAUNCHER]: zipped(utf8Bytes(SCRIPT), 0o755),
+    [`${FOLDER}/package.json`]: zipped(utf8Bytes('{"type":"module"}\n'), 0o644),
+  };
   for (const name of modules)
-    files.push({ name: `${FOLDER}/${name}`, content: readProgramFile(new URL(name, folder)) });
+    files[`${FOLDER}/${name}`] = zipped(readProgramFile(new URL(name, folder)), 0o644);
   const node = cli.options.text('node');
-  if (node !== undefined)
-    files.push({ name: `${FOLDER}/node`, content: await readFile(node), isExecutable: true });
-  const { zipOf } = await import('../output/zip.ts');
-  const bytes = await writeTo(cli.io, destinationOf(file), [await zipOf(files)]);
+  if (node !== undefined) files[`${FOLDER}/node`] = zipped(await readFile(node), 0o755);
+  const { zipSync } = await import('fflate');
+  const bytes = await writeTo(cli.io, destinationOf(file), [zipSync(files)]);
   cli.printDone(`Wrote ${file} (${Math.ceil(bytes / 1000)} kB).`, { file, bytes });
+}
+
+/** A regular file of Unix with its mode. Its date is ZIP's earliest, so that the same files always make the same archive. */
+function zipped(content: Uint8Array, mode: number): ZippableFile {
+  const UNIX = 3;
+  return [
+    content,
+    { os: UNIX, attrs: (constants.S_IFREG | mode) << 16, mtime: new Date(1980, 0, 1, 12) },
+  ];
 }

@@ -24,3 +24,10 @@ it('has both texts in it, if no line is far from a change', () => {
   });
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
+
+it('shows every line of two long texts whose alignment would take minutes', () => {
+  const before = Array.from({ length: 100_000 }, (_, at) => `line ${at}`);
+  const diff = lineDiff(before.join('\n'), before.toReversed().join('\n'));
+  expect(diff.filter(({ sign }) => sign !== '+').map(({ text }) => text)).toEqual(before);
+  expect(diff.filter(({ sign }) => sign !== '-')).toHaveLength(before.length);
+});

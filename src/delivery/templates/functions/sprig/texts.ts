@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { base32 } from '@scure/base';
 import {
   bytesOfText,
   type Functions,
@@ -9,14 +10,11 @@ import {
   textOfBytes,
   type Value,
 } from '../../../../formats/go-template/index.ts';
-import { base32 } from '../../../../lib/index.ts';
 import { isBlank, joined, lower, requireLength, trimmed, upper } from '../letters.ts';
 import { decoded, parts, replaced } from '../texts.ts';
 import { textsOf } from './lists.ts';
 import { abbreviated, camel, separated, swapped, wrapped } from './words.ts';
 
-/** The Base32 alphabet (RFC 4648 6). */
-const BASE_32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 const change = (run: (text: string) => string) => goFunction(['text'], run);
 const withText = (run: (input: string, text: string) => Value) => goFunction(['text', 'text'], run);
 const cut = (letters: string, text: string) => {
@@ -117,10 +115,7 @@ export const sprigTexts: Functions = {
   toString: goFunction(['value'], printed),
   b64enc: change((text) => bytesOfText(text).toString('base64')),
   b64dec: change((text) => decoded(text, 'base64')),
-  b32enc: change((text) => {
-    const letters = base32(bytesOfText(text), BASE_32);
-    return letters.padEnd(Math.ceil(letters.length / 8) * 8, '=');
-  }),
+  b32enc: change((text) => base32.encode(bytesOfText(text))),
   join: goFunction(['text', 'value'], (separator, list) => joined(textsOf(list), separator)),
   split: withText((separator, text) => numbered(parts(text, separator))),
   splitList: withText((separator, text) => parts(text, separator)),
