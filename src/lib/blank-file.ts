@@ -9,6 +9,8 @@ import { savedLines } from './saved-text.ts';
 /** Says why a file's text has no content; undefined if it has some. Not for passwords, which may begin with "#". */
 export function blankFault(text: string): string | undefined {
   if (text.trim() === '') return 'it is empty';
+  if (text.includes('\0'))
+    return 'it has zero bytes, as DER and UTF-16 without a byte order mark do';
   const isComment = (line: string) => /^\s*(?:#|$)/.test(line);
   return text.split(/[\r\n]/).every(isComment) ? 'it has only comments' : undefined;
 }

@@ -162,7 +162,14 @@ export {
 export { RequestPace } from './request-pace.ts';
 export { responseText } from './response-text.ts';
 export { safeForTerminal } from './safe-for-terminal.ts';
-export { encodingFault, plainLines, savedLines, savedText, typedLine } from './saved-text.ts';
+export {
+  encodingFault,
+  encodingOf,
+  plainLines,
+  savedLines,
+  savedText,
+  typedLine,
+} from './saved-text.ts';
 export { schemaFault } from './schema-fault.ts';
 export { Semaphore } from './semaphore.ts';
 export { isShare, shareIn } from './share-text.ts';

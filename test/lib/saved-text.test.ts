@@ -20,26 +20,30 @@ describe('a text as people save it', () => {
     ['a password', 'hunter2'],
     ['mostly of another alphabet', '# Это правила команды\npath "секрет/*" {}\n'],
     ['Chinese with its line ends', '- 一: 二\r\n- 三: 四\r\n'],
-  ])('is recognised as UTF-16 without a byte order mark: %s', (_what, plain) => {
+  ])('in UTF-16 without a byte order mark is refused with a cause: %s', (_what, plain) => {
     const little = Buffer.from(plain, 'utf16le');
-    expect(savedText(little)).toBe(plain);
-    expect(savedText(Buffer.from(little).swap16())).toBe(plain);
+    for (const bytes of [little, Buffer.from(little).swap16()]) {
+      expect(savedText(bytes)).toBeUndefined();
+      expect(encodingFault(bytes)).toMatch(
+        /^line 1, column [12] has a zero byte, .* byte order mark/,
+      );
+    }
   });
 
-  it('in UTF-8 is never mistaken for UTF-16, nor is a list that is separated by zeros', () => {
-    const lists = fc.array(fc.string({ unit: 'grapheme', minLength: 2 }), { maxLength: 8 });
+  it('in UTF-8 keeps every character', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (plain) => {
         fc.pre(!plain.includes('\0'));
+        expect(savedText(Buffer.from(`\ufeff${plain}\ufffd`))).toBe(`\ufeff${plain}\ufffd`);
         expect(savedText(Buffer.from(plain))).toBe(plain);
       }),
     );
-    fc.assert(
-      fc.property(lists, (words) => {
-        const list = words.map((word) => `${word}\0`).join('');
-        expect(savedText(Buffer.from(list))).toBe(list);
-      }),
-    );
+  });
+
+  it('in UTF-16 that ends within a character is refused with the position', () => {
+    const bytes = Buffer.from('\ufeffa\r\nb😀', 'utf16le').subarray(0, -2);
+    expect(savedText(bytes)).toBeUndefined();
+    expect(encodingFault(bytes)).toContain('line 2, column 2 is not UTF-16LE');
   });
 
   it('is not detected in binary data', () => {

@@ -1,5 +1,12 @@
 import { readFile } from 'node:fs/promises';
-import { invalidRequest, POD_ACCOUNT, StrongroomError, savedLines } from '../../lib/index.ts';
+import {
+  encodingFault,
+  invalidRequest,
+  POD_ACCOUNT,
+  plainLines,
+  StrongroomError,
+  savedText,
+} from '../../lib/index.ts';
 import type { ClientLogin } from './program-login.ts';
 
 /**
@@ -38,15 +45,11 @@ export async function ownIdentity(login: ClientLogin): Promise<Readonly<Record<s
 }
 
 async function credentialIn(path: string): Promise<string> {
-  try {
-    return savedLines(await readFile(path)).trim();
-  } catch (cause) {
-    throw new StrongroomError(
-      'cli.file-unreadable',
-      `Cannot read the login credentials in ${path}`,
-      {
-        cause,
-      },
-    );
-  }
+  const failure = `Cannot read the login credentials in ${path}`;
+  const bytes = await readFile(path).catch((cause: unknown) => {
+    throw new StrongroomError('cli.file-unreadable', failure, { cause });
+  });
+  const text = savedText(bytes);
+  if (text !== undefined) return plainLines(text).trim();
+  throw new StrongroomError('cli.file-unreadable', `${failure}: ${encodingFault(bytes)}`);
 }

@@ -1,5 +1,5 @@
 import { readFile, realpath, rm } from 'node:fs/promises';
-import { StrongroomError, savedLines } from '../../lib/index.ts';
+import { encodingFault, plainLines, StrongroomError, savedText } from '../../lib/index.ts';
 
 export interface CredentialFileOptions {
   readonly path: string;
@@ -29,7 +29,10 @@ export class CredentialFile {
     const { path, what } = this.#options;
     let why = 'it is empty';
     try {
-      const text = savedLines(await readFile(path)).trim();
+      const bytes = await readFile(path);
+      const saved = savedText(bytes);
+      if (saved === undefined) why = encodingFault(bytes);
+      const text = plainLines(saved ?? '').trim();
       if (text !== '') {
         this.#known = text;
         return text;

@@ -1,4 +1,5 @@
-import { savedText, utf8Bytes } from '../../lib/index.ts';
+import { isUtf8 } from 'node:buffer';
+import { encodingOf, utf8Bytes } from '../../lib/index.ts';
 
 const LOCK_FILES = new Set([
   'package-lock.json',
@@ -30,14 +31,15 @@ const LOOKED_AT = 8000;
 /** Share of zero bytes, relative to all other bytes. UTF-16 has one zero byte for each ASCII letter. */
 const ZERO_SHARE_MAX = 0.25;
 const CONTROL_SHARE_MAX = 0.01;
+const CONTROLS = /[^\P{Cc}\t\n\f\r]/u;
 
 /**
  * Returns a text in UTF-8, even if it was saved as UTF-16. Undefined for pictures, programs and archives, because
  * nobody reads secrets out of them, and their random bytes look like secrets.
  */
 export function plainText(bytes: Uint8Array): Uint8Array | undefined {
-  const text = mayBeWide(bytes) ? savedText(bytes) : undefined;
-  if (text?.includes('\0') === false) return readableText(utf8Bytes(text));
+  const text = wideText(bytes);
+  if (text !== undefined) return readableText(utf8Bytes(text));
   return isBinary(bytes) ? undefined : readableText(bytes);
 }
 
@@ -61,18 +63,22 @@ function isControl(byte: number): boolean {
   return byte > 0 && byte < 0x20 && !(byte >= 0x07 && byte <= 0x0d) && byte !== 0x1b;
 }
 
-/** Whether a text may be UTF-16: it begins with the byte order mark, or with an ASCII letter in two bytes. */
-function mayBeWide([first, second]: Uint8Array): boolean {
-  return markOfWide(first, second) !== undefined || (first === 0) !== (second === 0);
-}
-
-/** The encoding that the first two bytes of a text name. */
-export function markOfWide(
-  first: number | undefined,
-  second: number | undefined,
-): 'utf-16le' | 'utf-16be' | undefined {
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  return first === 0xfe && second === 0xff ? 'utf-16be' : undefined;
+/**
+ * Decodes UTF-16; undefined for anything else. Without a byte order mark, the text has to begin with an ASCII character.
+ * Unlike readers of secrets, a scanner may guess that, because a skipped file could hide a leak.
+ */
+function wideText(bytes: Uint8Array): string | undefined {
+  const marked = encodingOf(bytes);
+  const isMarked = marked !== 'utf-8';
+  if (!isMarked && (bytes[0] === 0) === (bytes[1] === 0)) return undefined;
+  if (!isMarked && isUtf8(bytes) && !isBinary(bytes)) return undefined;
+  const guessed = bytes[0] === 0 ? 'utf-16be' : 'utf-16le';
+  try {
+    const text = new TextDecoder(isMarked ? marked : guessed, { fatal: true }).decode(bytes);
+    return (isMarked ? text.includes('\0') : CONTROLS.test(text)) ? undefined : text;
+  } catch {
+    return undefined;
+  }
 }
 
 const ESCAPE = '\u001b';

@@ -1,6 +1,12 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type Clock, StrongroomError, savedText, writeAtomically } from '../../lib/index.ts';
+import {
+  type Clock,
+  encodingFault,
+  StrongroomError,
+  savedText,
+  writeAtomically,
+} from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import {
   type FileSink,
@@ -112,7 +118,7 @@ async function textOf(path: string): Promise<string> {
   });
   const text = savedText(bytes);
   if (text !== undefined) return text;
-  throw new StrongroomError('config.unreadable', `Cannot read ${path}: it is not text`);
+  throw new StrongroomError('config.unreadable', `Cannot read ${path}: ${encodingFault(bytes)}`);
 }
 
 function markIn(path: string): SentMark {

@@ -233,3 +233,12 @@ it('a configuration may be in UTF-16 or have any line ends, and an unknown encod
     expect.stringContaining('line 1, column 3 is not UTF-8'),
   ]);
 });
+
+it('a template and a CA in UTF-16 without a byte order mark are refused with the cause', () => {
+  const file = join(temporaryFolder(), 'wide');
+  writeFileSync(file, '{{ env "A" }}', 'utf16le');
+  const template = `template { source = "${file}" destination = "/tmp/x" }`;
+  const vault = `vault { address = "https://127.0.0.1:1" ca_cert = "${file}" }\n`;
+  for (const text of [LOGIN + template, LOGIN + vault + TEMPLATE])
+    expect(read(text).told).toEqual([expect.stringContaining('without a byte order mark')]);
+});

@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import { textOfBytes } from '../../../formats/go-template/index.ts';
-import { savedText } from '../../../lib/index.ts';
+import { encodingFault, savedText } from '../../../lib/index.ts';
 import type {
   CommandConfig,
   ProgramConfig,
@@ -55,7 +55,7 @@ function templateTextOf(block: ConfigBlock): TemplateText {
   const bytes =
     source === undefined ? undefined : bytesAt(source, (why) => block.fault(why, 'source'));
   const left = block.text('left_delimiter');
-  const text = contents ?? (bytes && templateIn(bytes, left || '{{'));
+  const text = contents ?? (bytes && templateIn(bytes, left || '{{', block));
   return {
     name: source ?? block.place,
     text: text ?? '',
@@ -101,9 +101,12 @@ function commandOf(block: ConfigBlock): CommandConfig | undefined {
  * Preserves every byte, because a program may need another encoding than UTF-8, or a byte order mark. Only a template in
  * UTF-16 becomes UTF-8, because its actions would not be found otherwise.
  */
-function templateIn(bytes: Buffer, left: string): string {
-  const wide = bytes.includes(0) ? savedText(bytes) : undefined;
-  return wide?.includes(left) === true ? wide : textOfBytes(bytes);
+function templateIn(bytes: Buffer, left: string, block: ConfigBlock): string {
+  const wide = Buffer.from(left, 'utf16le');
+  if (!bytes.includes(wide) && !bytes.includes(wide.swap16())) return textOfBytes(bytes);
+  const text = savedText(bytes);
+  if (text === undefined) block.fault(encodingFault(bytes), 'source');
+  return text ?? '';
 }
 
 /** Reads a block such as `signal { pid_file = "/run/nginx.pid" signal = "HUP" }`. */

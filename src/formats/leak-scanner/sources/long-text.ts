@@ -1,6 +1,6 @@
-import { utf8Bytes } from '../../../lib/index.ts';
+import { encodingOf, utf8Bytes } from '../../../lib/index.ts';
 import type { TextOrigin } from '../finding.ts';
-import { isBinary, markOfWide, readableText } from '../passed-over.ts';
+import { isBinary, readableText } from '../passed-over.ts';
 import type { ScannedText } from './scanned-text.ts';
 
 /** Number of bytes that are scanned at once. */
@@ -61,8 +61,8 @@ async function* inUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let isFirst = true;
   for await (const chunk of chunks) {
-    const encoding = isFirst ? markOfWide(chunk[0], chunk[1]) : undefined;
-    if (encoding !== undefined) decoder = new TextDecoder(encoding);
+    const encoding = isFirst ? encodingOf(chunk) : 'utf-8';
+    if (encoding !== 'utf-8') decoder = new TextDecoder(encoding);
     isFirst = false;
     yield decoder === undefined ? chunk : utf8Bytes(decoder.decode(chunk, { stream: true }));
   }

@@ -2,7 +2,13 @@ import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { parse, TomlError } from 'smol-toml';
 import { z } from 'zod';
-import { plainLines, StrongroomError, savedText, schemaFault } from '../../../lib/index.ts';
+import {
+  encodingFault,
+  plainLines,
+  StrongroomError,
+  savedText,
+  schemaFault,
+} from '../../../lib/index.ts';
 
 const texts = z.array(z.string()).default([]);
 
@@ -84,7 +90,7 @@ function parsedToml(path: string): unknown {
     });
   }
   const text = savedText(bytes);
-  if (text === undefined) throw refused(path, 'it is not valid UTF-8');
+  if (text === undefined) throw refused(path, encodingFault(bytes));
   try {
     return parse(plainLines(text));
   } catch (error) {

@@ -1,5 +1,11 @@
 import { readFile, stat } from 'node:fs/promises';
-import { isOpenToOthers, plainLines, StrongroomError, savedText } from '../../../lib/index.ts';
+import {
+  encodingFault,
+  isOpenToOthers,
+  plainLines,
+  StrongroomError,
+  savedText,
+} from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 
 const FILE_BYTES_MAX = 1024 * 1024;
@@ -45,7 +51,7 @@ export async function readSetting(path: string, what: string, kind?: 'secret'): 
     throw fail(error instanceof Error && 'code' in error ? String(error.code) : 'unknown error');
   }
   const text = savedText(bytes);
-  if (text === undefined) throw fail('it is not text');
+  if (text === undefined) throw fail(encodingFault(bytes));
   return plainLines(text);
 }
 
