@@ -1,6 +1,5 @@
 // Parts of the agent, for code that delivers secrets by other means than files.
 export { FollowedChanges } from './agent/changes/followed-changes.ts';
-export { decodeFields, encodeFields } from './agent/changes/small-protobuf.ts';
 export {
   type AgentConfig,
   type AgentFlags,

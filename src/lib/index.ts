@@ -92,6 +92,7 @@ export { correctFlippedBit, crcPolynomials, isWithinOneBit } from './flipped-bit
 export { forkedPids, forkProgram } from './fork-program.ts';
 export { isLike } from './glob.ts';
 export { goDuration } from './go-duration.ts';
+export { GRPC_PREFIX_BYTES, grpcFrame, grpcMessageLength, isOneGrpcFrame } from './grpc-frame.ts';
 export { guessCosts } from './guess-costs.ts';
 export { homePath } from './home-path.ts';
 export { inTurns } from './in-turns.ts';
@@ -147,6 +148,7 @@ export {
   vaultVersion,
   versionInVaultVersion,
 } from './program-version.ts';
+export { encodeFields, ProtoFields, readVarint } from './proto-fields.ts';
 export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from './random.ts';
 export { type OnBack, ReachabilityProbes } from './reachability-probes.ts';
 export { isReadFault, readAroundFaults } from './read-around-faults.ts';

@@ -2,11 +2,11 @@ import { text } from 'node:stream/consumers';
 import { deflateSync, gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { framed } from '../../src/api/grpc/message-frame.ts';
 import { MessageReader } from '../../src/api/grpc/message-reader.ts';
+import { grpcFrame } from '../../src/lib/index.ts';
 
 const compressed = (message: Uint8Array) => {
-  const frame = framed(message);
+  const frame = grpcFrame(message);
   frame[0] = 1;
   return frame;
 };
@@ -30,7 +30,7 @@ test('messages come whole and in order, however they were cut, and compressed or
         const packer = pack[how];
         const bytes = Buffer.concat(
           sent.map(({ body, packs }) =>
-            packs && packer !== undefined ? compressed(packer(body)) : framed(body),
+            packs && packer !== undefined ? compressed(packer(body)) : grpcFrame(body),
           ),
         );
         const reader = readerOf(how);
@@ -45,11 +45,11 @@ test('messages come whole and in order, however they were cut, and compressed or
 });
 
 test.each([
-  ['is larger than the bound', framed(Buffer.alloc(1_001)), 'request.too-large'],
+  ['is larger than the bound', grpcFrame(Buffer.alloc(1_001)), 'request.too-large'],
   ['would be once unpacked', compressed(gzipSync(Buffer.alloc(1_001))), 'request.too-large'],
   ['is compressed, and nobody can unpack it', compressed(Buffer.alloc(9)), 'request.invalid'],
   ['has a flag that gRPC does not know', Buffer.from([2, 0, 0, 0, 0]), 'request.invalid'],
-  ['has no end', framed(Buffer.alloc(9)).subarray(0, -1), 'request.invalid'],
+  ['has no end', grpcFrame(Buffer.alloc(9)).subarray(0, -1), 'request.invalid'],
 ])('a message that %s is refused', async (_, bytes, code) => {
   const reader = readerOf('gzip');
   reader.end(bytes);

@@ -1,4 +1,5 @@
 import { constants, type ServerHttp2Stream } from 'node:http2';
+import { GRPC_PREFIX_BYTES } from '../../lib/index.ts';
 
 /** Memory for each piece of a message besides its bytes, because a message may arrive byte by byte. */
 const PIECE_BYTES = 128;
@@ -6,7 +7,6 @@ const PIECE_BYTES = 128;
  * Bytes of each stream that don't count towards the limit, so that small messages pass while large ones are refused.
  */
 const FREE_BYTES = 16 * 1024;
-const PREFIX_BYTES = 5;
 
 /**
  * Limits the memory for incomplete messages. Calls are only counted once they are complete, and a client
@@ -53,7 +53,7 @@ export class UnfinishedMessages {
     stream.on('data', (chunk: Buffer) => {
       pieces++;
       for (let at = 0; at < chunk.length; ) {
-        if (bytes < PREFIX_BYTES) {
+        if (bytes < GRPC_PREFIX_BYTES) {
           // A gRPC message begins with a flag byte and four bytes of length.
           missing = bytes === 0 ? 0 : missing * 256 + (chunk[at] ?? 0);
           bytes++;
@@ -64,7 +64,7 @@ export class UnfinishedMessages {
           bytes += step;
           at += step;
         }
-        if (bytes >= PREFIX_BYTES && missing === 0) [bytes, pieces] = [0, 0];
+        if (bytes >= GRPC_PREFIX_BYTES && missing === 0) [bytes, pieces] = [0, 0];
       }
       hold(bytes, pieces);
     });

@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import { grpcFrame } from '../../lib/index.ts';
 import type { AnyMethod } from '../../lib/wire/index.ts';
 import { asFailure } from '../calls/as-failure.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
@@ -6,7 +7,7 @@ import { CallScope } from '../calls/call-scope.ts';
 import { noteHeaders } from '../calls/response-notes.ts';
 import type { UnfinishedMessages } from '../calls/unfinished-messages.ts';
 import { isOver, OK_TRAILERS, RESPONSE_HEADERS, refuse } from './call-end.ts';
-import { framed, readMessage } from './message-frame.ts';
+import { readMessage } from './message-frame.ts';
 
 /** Responses below this size don't count towards the limit of unread bytes. */
 const COUNTED_BYTES_MIN = 16 * 1024;
@@ -44,7 +45,7 @@ export async function handleUnary(
     if (response.length > COUNTED_BYTES_MIN)
       stream.once('close', runner.limits.hold(peer, response.length));
     // The call ends when its caller has read the response.
-    await scope.until(new Promise<void>((sent) => stream.end(framed(response), sent)));
+    await scope.until(new Promise<void>((sent) => stream.end(grpcFrame(response), sent)));
   } catch (error) {
     refuse(stream, asFailure(error, log, ''));
   } finally {

@@ -1,11 +1,13 @@
 import type { ServerHttp2Stream } from 'node:http2';
 import { promisify } from 'node:util';
 import { gunzip, inflate } from 'node:zlib';
-import { invalidRequest, StrongroomError } from '../../lib/index.ts';
+import {
+  GRPC_PREFIX_BYTES,
+  invalidRequest,
+  isOneGrpcFrame,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { UnfinishedMessages } from '../calls/unfinished-messages.ts';
-
-/** The prefix of each gRPC message: one byte for the compression flag, and four for the length. */
-export const PREFIX_BYTES = 5;
 
 /** The compressions that callers may use, by their name in `grpc-encoding`. */
 const decompressors = new Map([
@@ -23,15 +25,6 @@ export function isKnownEncoding(encoding: string | string[] | undefined): boolea
   return encoding === undefined || encoding === 'identity' || decompressors.has(String(encoding));
 }
 
-/** Adds gRPC's length prefix to a message. */
-export function framed(message: Uint8Array): Buffer {
-  const frame = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
-  frame[0] = 0;
-  frame.writeUInt32BE(message.length, 1);
-  frame.set(message, PREFIX_BYTES);
-  return frame;
-}
-
 /**
  * Extracts the message of a complete gRPC frame, and decompresses it if necessary.
  * @throws StrongroomError `request.too-large`, `request.invalid`
@@ -41,7 +34,7 @@ export function messageIn(
   encoding: string | string[] | undefined,
   bytesMax: number,
 ): Buffer | Promise<Buffer> {
-  const message = frame.subarray(PREFIX_BYTES);
+  const message = frame.subarray(GRPC_PREFIX_BYTES);
   if (frame[0] === 0) return message;
   const decompress = frame[0] === 1 ? decompressors.get(String(encoding)) : undefined;
   if (decompress === undefined)
@@ -73,7 +66,7 @@ export function readMessage(
       // Only messages in several chunks are counted as incomplete. Most arrive in one.
       if (chunks.length > 0) hold ??= unfinished.of(stream);
       hold?.(bytes, chunks.length);
-      if (bytes <= PREFIX_BYTES + bytesMax) chunks.push(chunk);
+      if (bytes <= GRPC_PREFIX_BYTES + bytesMax) chunks.push(chunk);
       else {
         chunks.length = 0;
         reject(tooLarge(bytesMax));
@@ -81,10 +74,9 @@ export function readMessage(
     });
     stream.on('end', () => {
       hold?.(0, 0);
-      if (bytes > PREFIX_BYTES + bytesMax) return;
+      if (bytes > GRPC_PREFIX_BYTES + bytesMax) return;
       const frame = Buffer.concat(chunks, bytes);
-      if (frame.length < PREFIX_BYTES || frame.readUInt32BE(1) !== frame.length - PREFIX_BYTES)
-        return reject(invalidBody('is not exactly one message'));
+      if (!isOneGrpcFrame(frame)) return reject(invalidBody('is not exactly one message'));
       try {
         resolve(messageIn(frame, encoding, bytesMax));
       } catch (error) {

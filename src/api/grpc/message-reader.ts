@@ -1,5 +1,6 @@
 import { Transform, type TransformCallback } from 'node:stream';
-import { invalidBody, messageIn, PREFIX_BYTES, tooLarge } from './message-frame.ts';
+import { GRPC_PREFIX_BYTES, grpcMessageLength } from '../../lib/index.ts';
+import { invalidBody, messageIn, tooLarge } from './message-frame.ts';
 
 export interface MessageReaderOptions {
   readonly encoding: string | string[] | undefined;
@@ -18,7 +19,7 @@ export class MessageReader extends Transform {
   #pieces: Buffer[] = [];
   #bytes = 0;
   /** Bytes that the next step needs: first the prefix, then the whole message. */
-  #wanted = PREFIX_BYTES;
+  #wanted = GRPC_PREFIX_BYTES;
 
   constructor(options: MessageReaderOptions) {
     super({ readableObjectMode: true, readableHighWaterMark: 1 });
@@ -44,8 +45,8 @@ export class MessageReader extends Transform {
         this.#bytes += piece.length;
         if (piece.length < missing) break;
         const frame = Buffer.concat(this.#pieces, this.#bytes);
-        if (this.#wanted === PREFIX_BYTES) {
-          const length = frame.readUInt32BE(1);
+        if (this.#wanted === GRPC_PREFIX_BYTES) {
+          const length = grpcMessageLength(frame);
           if (length > bytesMax) throw tooLarge(bytesMax);
           this.#wanted += length;
           this.#pieces = [frame];
@@ -53,7 +54,7 @@ export class MessageReader extends Transform {
         }
         this.#pieces = [];
         this.#bytes = 0;
-        this.#wanted = PREFIX_BYTES;
+        this.#wanted = GRPC_PREFIX_BYTES;
         const message = messageIn(frame, encoding, bytesMax);
         if (message instanceof Promise) {
           message.then((ready) => {

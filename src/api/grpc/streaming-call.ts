@@ -1,10 +1,10 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Readable } from 'node:stream';
-import { type Clock, StrongroomError, type Timer } from '../../lib/index.ts';
+import { type Clock, grpcFrame, StrongroomError, type Timer } from '../../lib/index.ts';
 import type { UnfinishedMessages } from '../calls/unfinished-messages.ts';
 import { closeInput, isOver, OK_TRAILERS, RESPONSE_HEADERS, refuseWith } from './call-end.ts';
 import { failureTrailers } from './error-status.ts';
-import { framed, readMessage } from './message-frame.ts';
+import { readMessage } from './message-frame.ts';
 import { MessageReader } from './message-reader.ts';
 
 /** The longest delay of a Node timer. No connection lasts as long. */
@@ -96,7 +96,7 @@ export class StreamingCall {
   send(message: Uint8Array, onSent?: () => void): void {
     if (this.#isEnded) return;
     this.begin();
-    this.#stream.write(framed(message), onSent);
+    this.#stream.write(grpcFrame(message), onSent);
   }
 
   /** Ends the call successfully, after everything that was sent. */

@@ -1,5 +1,4 @@
-import protobuf from 'protobufjs/minimal.js';
-import { programFile, readProgramFile } from '../index.ts';
+import { ProtoFields, programFile, readProgramFile } from '../index.ts';
 
 /** A file of `proto/` that belongs to the public API. */
 export interface ProtoFile {
@@ -28,50 +27,33 @@ const file: Declarations = new Map([
 const NAME = 1;
 const PACKAGE = 2;
 const DEPENDENCY = 3;
+/** The field of a FileDescriptorSet that has its files. */
+const FILE = 1;
 
 /** All files of `proto/` except those for communication between nodes and with plug-ins. Server reflection returns them. */
 export function publicProtoFiles(): readonly ProtoFile[] {
   const set = readProgramFile(programFile('lib/wire/generated/descriptors.binpb'));
-  return fieldsOf(set)
-    .map(([, descriptor]) => protoFile(descriptor))
+  return new ProtoFields(set)
+    .list(FILE)
+    .map(protoFile)
     .filter(({ name }) => !/^(?:strongroom\/internal|hosted)\//.test(name));
 }
 
 function protoFile(descriptor: Uint8Array): ProtoFile {
-  const fields = fieldsOf(descriptor);
-  const texts = (number: number) =>
-    fields.filter(([one]) => one === number).map(([, value]) => text(value));
+  const fields = new ProtoFields(descriptor);
   return {
-    name: texts(NAME)[0] ?? '',
+    name: fields.text(NAME),
     descriptor,
-    imports: texts(DEPENDENCY),
-    symbols: symbolsIn(descriptor, texts(PACKAGE)[0] ?? '', file),
+    imports: fields.list(DEPENDENCY).map(String),
+    symbols: symbolsIn(fields, fields.text(PACKAGE), file),
   };
 }
 
-function symbolsIn(bytes: Uint8Array, scope: string, declarations: Declarations): string[] {
-  return fieldsOf(bytes).flatMap(([number, value]) => {
-    const inner = declarations.get(number);
-    if (inner === undefined) return [];
-    const [name] = fieldsOf(value).filter(([one]) => one === NAME);
-    const symbol = `${scope}.${name === undefined ? '' : text(name[1])}`;
-    return [symbol, ...symbolsIn(value, symbol, inner)];
-  });
-}
-
-/** Returns the length-delimited fields of an encoded message, in order. Numbers are skipped. */
-function fieldsOf(bytes: Uint8Array): readonly (readonly [number: number, value: Uint8Array])[] {
-  const LENGTH_DELIMITED = 2;
-  const fields: (readonly [number, Uint8Array])[] = [];
-  const reader = protobuf.Reader.create(bytes);
-  while (reader.pos < reader.len) {
-    const tag = reader.uint32();
-    if ((tag & 7) === LENGTH_DELIMITED) fields.push([tag >>> 3, reader.bytes()]);
-    else reader.skipType(tag & 7);
-  }
-  return fields;
-}
-
-function text(bytes: Uint8Array): string {
-  return new TextDecoder().decode(bytes);
+function symbolsIn(fields: ProtoFields, scope: string, declarations: Declarations): string[] {
+  return [...declarations].flatMap(([number, inner]) =>
+    fields.messages(number).flatMap((declared) => {
+      const symbol = `${scope}.${declared.text(NAME)}`;
+      return [symbol, ...symbolsIn(declared, symbol, inner)];
+    }),
+  );
 }

@@ -3,7 +3,6 @@ import { generateKeyPairSync } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
-import { framed } from '../../../src/api/grpc/message-frame.ts';
 import { MessageReader } from '../../../src/api/grpc/message-reader.ts';
 import { ITEMS_MAX, readForm } from '../../../src/api/http/fields/form.ts';
 import { readObject } from '../../../src/api/http/fields/json.ts';
@@ -20,7 +19,7 @@ import {
 } from '../../../src/formats/cms/index.ts';
 import { softwareKey } from '../../../src/formats/key-pairs/index.ts';
 import * as x509 from '../../../src/formats/x509/index.ts';
-import { hasCode } from '../../../src/lib/index.ts';
+import { grpcFrame, hasCode } from '../../../src/lib/index.ts';
 import { kmipEngine } from '../../../src/plugins/engines/index.ts';
 import {
   decode,
@@ -212,8 +211,8 @@ export const parsers: Readonly<Record<string, Parser>> = {
   "gRPC's frames": {
     ...bytesLike(
       [
-        Buffer.concat([framed(Buffer.from('abc')), framed(Buffer.alloc(0))]),
-        ...[9, 2 * BYTES_MAX].map((size) => framed(gzipSync(Buffer.alloc(size))).fill(1, 0, 1)),
+        Buffer.concat([grpcFrame(Buffer.from('abc')), grpcFrame(Buffer.alloc(0))]),
+        ...[9, 2 * BYTES_MAX].map((size) => grpcFrame(gzipSync(Buffer.alloc(size))).fill(1, 0, 1)),
       ],
       numbers,
     ),

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { decodeFields, encodeFields } from '../../../src/delivery/index.ts';
+import { encodeFields, ProtoFields } from '../../../src/lib/index.ts';
 import { TestCluster } from '../../harness/cluster.ts';
 import { startSilentFront } from '../../harness/silent-front.ts';
 import { Strongroom } from '../../harness/strongroom-process.ts';
@@ -24,7 +24,7 @@ async function connectProvider(args: readonly string[], folder = temporaryFolder
       client.makeUnaryRequest(
         `/v2.KeyManagementService/${method}`,
         (bytes: Buffer) => bytes,
-        (bytes) => decodeFields(bytes).map(({ value }) => value as Buffer),
+        (bytes) => [1, 2, 3].map((number) => new ProtoFields(bytes).bytes(number)),
         encodeFields(values.map((value, at) => [at + 1, value])),
         new Metadata({ waitForReady: true }),
         (error, fields = []) => (error === null ? resolve(fields) : reject(error)),

@@ -5,13 +5,16 @@ import { tlsOptions, type VaultHttpOptions } from '../../../client/vault-http/in
 import {
   connectFailureIn,
   consistencyHeader,
+  encodeFields,
+  GRPC_PREFIX_BYTES,
+  grpcFrame,
+  grpcMessageLength,
+  ProtoFields,
   reportedError,
   StrongroomError,
 } from '../../../lib/index.ts';
-import { decodeFields, encodeFields, type Field } from './small-protobuf.ts';
 
 const PATH = '/strongroom.v1.WatchService/Watch';
-const HEAD_BYTES = 5;
 const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
 /** Interval of pings, which detect a dead connection. */
 const PING_MS = 10_000;
@@ -67,14 +70,14 @@ export class ChangeStream {
       };
       stream.on('response', note);
       stream.on('trailers', note);
-      stream.end(framed(messageOf(request)));
+      stream.end(grpcFrame(messageOf(request)));
       let rest = Buffer.alloc(0);
       for await (const piece of stream) {
         rest = Buffer.concat([rest, piece as Buffer]);
         for (;;) {
           const message = messageIn(rest);
           if (message === undefined) break;
-          rest = rest.subarray(HEAD_BYTES + message.length);
+          rest = rest.subarray(GRPC_PREFIX_BYTES + message.length);
           yield batchOf(message);
         }
       }
@@ -117,54 +120,32 @@ function messageOf({ mount, path, paths = [], afterRevision = 0 }: WatchRequest)
   ]);
 }
 
-function framed(message: Buffer): Buffer {
-  const head = Buffer.alloc(HEAD_BYTES);
-  head.writeUInt32BE(message.length, 1);
-  return Buffer.concat([head, message]);
-}
-
 function messageIn(bytes: Buffer): Buffer | undefined {
-  if (bytes.length < HEAD_BYTES) return undefined;
-  const length = bytes.readUInt32BE(1);
+  if (bytes.length < GRPC_PREFIX_BYTES) return undefined;
+  const length = grpcMessageLength(bytes);
   if (length > MESSAGE_BYTES_MAX || bytes[0] !== 0)
     throw new StrongroomError(
       'request.too-large',
       'The node sent more changes than fit into one message',
     );
-  return bytes.length < HEAD_BYTES + length
+  return bytes.length < GRPC_PREFIX_BYTES + length
     ? undefined
-    : bytes.subarray(HEAD_BYTES, HEAD_BYTES + length);
+    : bytes.subarray(GRPC_PREFIX_BYTES, GRPC_PREFIX_BYTES + length);
 }
 
 /** Decodes a `WatchResponse`. */
 function batchOf(message: Buffer): WatchBatch {
-  const fields = decodeFields(message);
+  const fields = new ProtoFields(message);
   return {
-    events: fields.flatMap(({ number, value }) => (number === 1 ? [eventOf(value)] : [])),
-    revision: numberIn(fields, 2),
-    ...(numberIn(fields, 4) === 0 ? {} : { outage: true, stateAgeMs: numberIn(fields, 3) }),
+    events: fields.messages(1).map((event) => ({
+      kind: event.text(1),
+      path: event.text(2),
+      version: event.number(3),
+      revision: event.number(4),
+    })),
+    revision: fields.number(2),
+    ...(fields.number(4) === 0 ? {} : { outage: true, stateAgeMs: fields.number(3) }),
   };
-}
-
-/** Decodes a `WatchEvent`. */
-function eventOf(value: Field['value']): WatchBatch['events'][number] {
-  const fields = typeof value === 'number' ? [] : decodeFields(value);
-  return {
-    kind: textIn(fields, 1),
-    path: textIn(fields, 2),
-    version: numberIn(fields, 3),
-    revision: numberIn(fields, 4),
-  };
-}
-
-function textIn(fields: readonly Field[], number: number): string {
-  const value = fields.findLast((field) => field.number === number)?.value;
-  return typeof value === 'object' ? value.toString('utf8') : '';
-}
-
-function numberIn(fields: readonly Field[], number: number): number {
-  const value = fields.findLast((field) => field.number === number)?.value;
-  return typeof value === 'number' ? value : 0;
 }
 
 /**
@@ -174,14 +155,8 @@ function numberIn(fields: readonly Field[], number: number): number {
 function failureIn(end: Headers, address: string, why: string): StrongroomError {
   const detail = end['strongroom-error-bin'];
   if (typeof detail === 'string') {
-    const fields = decodeFields(Buffer.from(detail, 'base64'));
-    const entries = fields.flatMap(({ number, value }) =>
-      number === 3 && typeof value !== 'number' ? [decodeFields(value)] : [],
-    );
-    const details = Object.fromEntries(
-      entries.map((entry) => [textIn(entry, 1), textIn(entry, 2)]),
-    );
-    return reportedError({ code: textIn(fields, 1), message: textIn(fields, 2), details });
+    const fields = new ProtoFields(Buffer.from(detail, 'base64'));
+    return reportedError({ code: fields.text(1), message: fields.text(2), details: fields.map(3) });
   }
   const { ':status': status, 'content-type': type } = end;
   const isOther =

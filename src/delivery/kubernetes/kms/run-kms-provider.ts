@@ -1,6 +1,11 @@
-import { errorMessage, Semaphore, StrongroomError } from '../../../lib/index.ts';
+import {
+  encodeFields,
+  errorMessage,
+  ProtoFields,
+  Semaphore,
+  StrongroomError,
+} from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
-import { decodeFields, encodeFields } from '../../index.ts';
 import { type GrpcMethod, serveGrpc } from '../index.ts';
 import { KmsKey } from './kms-key.ts';
 import { type TransitOptions, TransitSession } from './transit-session.ts';
@@ -63,8 +68,7 @@ function methodsOf(key: KmsKey, log: Logger): Record<string, GrpcMethod> {
 }
 
 function fieldOf(message: Buffer, number: number): Buffer {
-  const value = decodeFields(message).find((field) => field.number === number)?.value;
-  return Buffer.isBuffer(value) ? value : Buffer.alloc(0);
+  return new ProtoFields(message).bytes(number);
 }
 
 /** Encodes fields that are numbered from 1. */

@@ -1,3 +1,4 @@
+import { GRPC_PREFIX_BYTES, grpcFrame, isOneGrpcFrame } from '../../../lib/index.ts';
 import { hosted } from '../../../lib/wire/generated/hosted.js';
 import { decodeBounded, type MessageType } from '../../../lib/wire/index.ts';
 
@@ -6,8 +7,6 @@ export const wire = hosted.v1;
 
 /** The largest message in either direction. */
 export const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
-/** A flag for compression and the length precede each message of gRPC. */
-export const PREFIX_BYTES = 5;
 
 export interface Codec<Message> {
   encode(message: Message): { finish(): Uint8Array };
@@ -29,19 +28,13 @@ type Optional<T> = [T | undefined][0];
 
 /** Encodes a message with the prefix of gRPC. */
 export function framed<Message>(type: Codec<Message>, message: NoInfer<Message>): Buffer {
-  const bytes = type.encode(message).finish();
-  const frame = Buffer.allocUnsafe(PREFIX_BYTES + bytes.length);
-  frame[0] = 0;
-  frame.writeUInt32BE(bytes.length, 1);
-  frame.set(bytes, PREFIX_BYTES);
-  return frame;
+  return grpcFrame(type.encode(message).finish());
 }
 
 /** Decodes one message with its prefix. @throws Error if it is anything else. */
 export function unframed<Message>(type: Codec<Message>, frame: Buffer): Received<Message> {
-  if (frame[0] !== 0 || frame.readUInt32BE(1) !== frame.length - PREFIX_BYTES)
-    throw new Error('Not one uncompressed message');
-  return decodeBounded(type as MessageType<Received<Message>>, frame.subarray(PREFIX_BYTES));
+  if (frame[0] !== 0 || !isOneGrpcFrame(frame)) throw new Error('Not one uncompressed message');
+  return decodeBounded(type as MessageType<Received<Message>>, frame.subarray(GRPC_PREFIX_BYTES));
 }
 
 const NS_IN_MS = 1_000_000;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { ProtoFields } from '../../../../src/cli/migration/snapshot/reader/proto-fields.ts';
+import { entryFields } from '../../../../src/cli/migration/snapshot/reader/entry-fields.ts';
 import { StateFile } from '../../../../src/cli/migration/snapshot/reader/state-file.ts';
 import { hasCode } from '../../../../src/lib/index.ts';
 import { proto } from '../../../harness/written-snapshot.ts';
@@ -43,7 +43,7 @@ it('reads any bytes as protobuf, or refuses them', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 30 }), (bytes) => {
       try {
-        new ProtoFields(Buffer.from(bytes)).ms(1);
+        entryFields(Buffer.from(bytes)).ms(1);
       } catch (error) {
         return hasCode(error, 'cli.invalid-file');
       }

@@ -1,6 +1,7 @@
 /** Converts entities and groups. The numbers are those of their fields in helper/identity/types.proto. */
+
+import { type ProtoFields } from '../../../../lib/index.ts';
 import type { Converter, Item, OldMount, OldNamespace } from '../converter.ts';
-import type { ProtoFields } from '../reader/proto-fields.ts';
 import { oidcItems } from './oidc.ts';
 import { ENTITIES, eachPacked, GROUPS, textsOf } from './packed-items.ts';
 import { secondFactorItems } from './second-factors.ts';

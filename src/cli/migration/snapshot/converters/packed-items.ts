@@ -1,6 +1,7 @@
+import { type ProtoFields } from '../../../../lib/index.ts';
 import { type Item, whyUnreadable } from '../converter.ts';
+import { entryFields } from '../reader/entry-fields.ts';
 import type { OldStorage } from '../reader/old-storage.ts';
-import { ProtoFields } from '../reader/proto-fields.ts';
 import { unpacked } from './snappy.ts';
 
 export const ENTITIES = 'packer/buckets/';
@@ -18,7 +19,7 @@ export function* eachPacked(
 ): Generator<Item> {
   for (const entry of storage.entries(folder)) {
     try {
-      const bucket = new ProtoFields(unpacked(entry.bytes()));
+      const bucket = entryFields(unpacked(entry.bytes()));
       // An item has its id and an `Any`, whose second field is the message.
       for (const item of bucket.messages(2)) yield* convert(item.message(2).message(2));
     } catch (error) {

@@ -1,8 +1,8 @@
 /** Converts login MFA. The numbers are those of the fields in helper/identity/mfa/types.proto. */
 
-import { invalidRequest } from '../../../../lib/index.ts';
+import { invalidRequest, type ProtoFields } from '../../../../lib/index.ts';
 import { eachEntry, type Item, type OldMount, type OldNamespace } from '../converter.ts';
-import { ProtoFields } from '../reader/proto-fields.ts';
+import { entryFields } from '../reader/entry-fields.ts';
 import { codeAlgorithm } from './engine-settings.ts';
 import { methodSettings } from './method-settings.ts';
 import { ENTITIES, eachPacked, textsOf } from './packed-items.ts';
@@ -18,7 +18,7 @@ export function* secondFactorItems({ storage, namespace }: OldMount): Generator<
   for (const owner of lineOf(namespace))
     rules.push(
       ...eachEntry(owner.storage, RULES, 'MFA enforcements', ({ bytes }) => {
-        const old = new ProtoFields(bytes());
+        const old = entryFields(bytes());
         if (owner !== namespace && !reaches(old, namespace)) return undefined;
         for (const id of textsOf(old, 3)) needed.add(id);
         // The API finds an enforcement only by a name in lower case.
@@ -30,7 +30,7 @@ export function* secondFactorItems({ storage, namespace }: OldMount): Generator<
     );
   for (const owner of lineOf(namespace))
     yield* eachEntry(owner.storage, METHODS, 'MFA methods', ({ name: id, bytes }) =>
-      owner === namespace || needed.has(id) ? methodOf(new ProtoFields(bytes())) : undefined,
+      owner === namespace || needed.has(id) ? methodOf(entryFields(bytes())) : undefined,
     );
   for (const rule of rules) yield rule.kind === 'write' ? rule : { ...rule, guardsLogins: true };
   // A key that was destroyed stays stored, so only those that an entity still names are valid.

@@ -1,7 +1,7 @@
 /** The encryption of Vault and OpenBao: the seal opens the root key, that opens the keyring, and its keys open entries. */
 import { createDecipheriv } from 'node:crypto';
 import { badSnapshot } from './bad-snapshot.ts';
-import { ProtoFields } from './proto-fields.ts';
+import { entryFields } from './entry-fields.ts';
 import type { StateFile } from './state-file.ts';
 
 const [NONCE_BYTES, TAG_BYTES] = [12, 16];
@@ -60,8 +60,8 @@ export class OldBarrier implements Disposable {
 export async function unseal(value: Buffer, seal: OldSeal): Promise<Buffer | undefined> {
   const blobs =
     value.toString('latin1', 0, MULTIWRAP.length) === MULTIWRAP
-      ? new ProtoFields(value.subarray(MULTIWRAP.length + 4)).messages(2)
-      : [new ProtoFields(value)];
+      ? entryFields(value.subarray(MULTIWRAP.length + 4)).messages(2)
+      : [entryFields(value)];
   const failures: unknown[] = [];
   for (const blob of blobs) {
     const key = blob.message(5);

@@ -2,9 +2,14 @@ import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { errorMessage, partitionPoint, StrongroomError } from '../../../../lib/index.ts';
+import {
+  errorMessage,
+  partitionPoint,
+  readVarint,
+  StrongroomError,
+} from '../../../../lib/index.ts';
 import { badSnapshot } from './bad-snapshot.ts';
-import { ProtoFields, readVarint } from './proto-fields.ts';
+import { entryFields, notProtobuf } from './entry-fields.ts';
 
 /** The index has at most this many blocks, so larger snapshots have larger blocks. */
 const BLOCKS_MAX = 65_536;
@@ -47,7 +52,7 @@ export class StateFile implements Disposable {
     const blockBytes = Math.max(BLOCK_BYTES_MIN, this.#size / BLOCKS_MAX);
     let [previous, count, next] = ['', 0, 0];
     for (const { start, record } of this.#records(0, READ_BYTES)) {
-      const path = new ProtoFields(record).bytes(1).toString('latin1');
+      const path = entryFields(record).bytes(1).toString('latin1');
       if (path <= previous) throw badSnapshot('its entries are not sorted by their paths');
       if (start >= next) {
         this.#firsts.push(path);
@@ -80,12 +85,12 @@ export class StateFile implements Disposable {
     for (const { record } of this.#records(start, blockBytes)) {
       // Field 1 comes first, so earlier records are skipped without parsing them.
       const cursor = { bytes: record, at: 1 };
-      const end = readVarint(cursor) + cursor.at;
+      const end = readVarint(cursor, notProtobuf) + cursor.at;
       isReached ||= record.compare(wanted, 0, wanted.length, cursor.at, end) >= 0;
       if (!isReached) continue;
       const path = record.toString('utf8', cursor.at, end);
       if (!path.startsWith(prefix)) return;
-      yield { path, value: new ProtoFields(record).bytes(2) };
+      yield { path, value: entryFields(record).bytes(2) };
     }
   }
 
@@ -102,7 +107,7 @@ export class StateFile implements Disposable {
     };
     for (let start = from; start < this.#size; start = base + cursor.at) {
       if (cursor.at + HEAD_BYTES > cursor.bytes.length) reload(start, HEAD_BYTES);
-      const length = readVarint(cursor);
+      const length = readVarint(cursor, notProtobuf);
       if (length > RECORD_BYTES_MAX || base + cursor.at + length > this.#size) throw notRecords();
       if (cursor.at + length > cursor.bytes.length) reload(base + cursor.at, length);
       const record = cursor.bytes.subarray(cursor.at, cursor.at + length);

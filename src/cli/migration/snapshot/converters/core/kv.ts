@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { type ProtoFields } from '../../../../../lib/index.ts';
 import {
   type Converter,
   eachEntry,
@@ -7,8 +8,8 @@ import {
   whyUnreadable,
 } from '../../converter.ts';
 import { badSnapshot } from '../../reader/bad-snapshot.ts';
+import { entryFields } from '../../reader/entry-fields.ts';
 import type { OldStorage } from '../../reader/old-storage.ts';
-import { ProtoFields } from '../../reader/proto-fields.ts';
 
 const what = 'secrets';
 /** The most versions of a secret that can be stored here. */
@@ -43,11 +44,11 @@ export const versionedConverter: Converter = {
 function* versionedItems(mount: OldMount): Generator<Item> {
   const storage = mount.storage.within(`${mount.backendUuid}/`);
   const [config, salt] = [storage.bytes('config'), storage.bytes('salt')?.toString() ?? ''];
-  if (config !== undefined) yield configItem(new ProtoFields(config));
+  if (config !== undefined) yield configItem(entryFields(config));
   for (const entry of storage.entries('metadata/')) {
     let path = `metadata/${entry.name}`;
     try {
-      const metadata = new ProtoFields(entry.bytes());
+      const metadata = entryFields(entry.bytes());
       path = metadata.text(1);
       yield* secretItems(metadata, (version) => dataOf(storage, salt, path, version));
     } catch (error) {
@@ -118,5 +119,5 @@ function dataOf(storage: OldStorage, salt: string, path: string, version: number
   const hash = createHash('sha256').update(`${salt}${path}|${version}`).digest('hex');
   const bytes = storage.bytes(`versions/${hash.slice(0, 3)}/${hash.slice(3)}`);
   if (bytes === undefined) throw badSnapshot(`the data of its version ${version} is missing`);
-  return new ProtoFields(bytes).text(1);
+  return entryFields(bytes).text(1);
 }
