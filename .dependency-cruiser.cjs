@@ -170,6 +170,7 @@ const mayImport = {
   'api/doctor/queries': ['lib', 'lib/wire'],
   'api/doctor': ['api/doctor/queries', 'seal', 'lib', 'lib/wire'],
   'formats/yaml': ['lib'],
+  'formats/tar': ['lib'],
   api: [
     'api/doctor',
     'vault',
@@ -231,6 +232,7 @@ const mayImport = {
   'cli/migration': [
     'client',
     'formats/hcl',
+    'formats/tar',
     'formats/x509',
     'client/vault-http',
     'vault',
@@ -295,6 +297,7 @@ const mayImport = {
     'hsm',
     'lib/jobs',
     'formats/key-pairs',
+    'formats/tar',
     'lib',
     'raft',
     'replication',

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { pipeline, Readable, type Transform } from 'node:stream';
 import { createGunzip, createGzip } from 'node:zlib';
+import { readTar, type TarFault, tarEnd, tarEntry } from '../../../formats/tar/index.ts';
 import { invalid } from './snapshot-failure.ts';
 
-const BLOCK_BYTES = 512;
 const PIECE_BYTES = 1024 * 1024;
 const PIECES = 'state/';
 /** Clients of Vault look for this file, which is the last one, to know that an archive is complete. */
@@ -58,7 +58,7 @@ async function* entriesOf(file: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   const piece = () => {
     const whole = Buffer.concat(held);
     [held, bytes] = [[], 0];
-    return entry(`${PIECES}${String(++count).padStart(9, '0')}`, whole);
+    return tarEntry(`${PIECES}${String(++count).padStart(9, '0')}`, whole);
   };
   for await (const part of file) {
     digest.update(part);
@@ -67,27 +67,8 @@ async function* entriesOf(file: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
     if (bytes >= PIECE_BYTES) yield piece();
   }
   if (bytes > 0) yield piece();
-  yield entry(LAST, Buffer.from(`${digest.digest('hex')}\n`));
-  yield Buffer.alloc(2 * BLOCK_BYTES);
-}
-
-/** One file of a tar (POSIX.1-1988, "ustar"). */
-function entry(name: string, bytes: Uint8Array): Uint8Array {
-  const head = Buffer.alloc(BLOCK_BYTES);
-  const octal = (value: number, digits: number) => value.toString(8).padStart(digits, '0');
-  head.write(name, 0);
-  head.write(`${octal(0o600, 7)}\0${octal(0, 7)}\0${octal(0, 7)}\0`, 100);
-  head.write(`${octal(bytes.length, 11)}\0${octal(0, 11)}\0`, 124);
-  // The checksum is computed with blanks in its place.
-  head.write('        0', 148);
-  head.write('ustar\u000000', 257);
-  const sum = head.reduce((all, byte) => all + byte, 0);
-  head.write(`${octal(sum, 6)}\0 `, 148);
-  return Buffer.concat([head, bytes, Buffer.alloc(padding(bytes.length))]);
-}
-
-function padding(bytes: number): number {
-  return (BLOCK_BYTES - (bytes % BLOCK_BYTES)) % BLOCK_BYTES;
+  yield tarEntry(LAST, Buffer.from(`${digest.digest('hex')}\n`));
+  yield tarEnd();
 }
 
 /**
@@ -118,47 +99,28 @@ export async function* unarchived(bytes: AsyncIterable<Uint8Array>): AsyncGenera
 
 async function* fileIn(packed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const digest = createHash('sha256');
-  let rest = Buffer.alloc(0);
-  let inside: { readonly name: string; left: number; over: number } | undefined;
   let sum = '';
   try {
-    for await (const part of through(createGunzip(), packed)) {
-      rest = Buffer.concat([rest, part]);
-      for (;;) {
-        if (inside === undefined) {
-          if (rest.length < BLOCK_BYTES) break;
-          inside = headOf(rest.subarray(0, BLOCK_BYTES));
-          rest = rest.subarray(BLOCK_BYTES);
-          continue;
-        }
-        const bytes = rest.subarray(0, inside.left);
-        inside.left -= bytes.length;
-        if (inside.name === LAST) sum += bytes.toString('latin1');
-        else if (inside.name.startsWith(PIECES) && bytes.length > 0) {
-          digest.update(bytes);
-          yield bytes;
-        }
-        rest = rest.subarray(bytes.length);
-        if (inside.left > 0 || rest.length < inside.over) break;
-        rest = rest.subarray(inside.over);
-        inside = undefined;
+    for await (const file of readTar(through(createGunzip(), packed), tarFailure)) {
+      if (file.name === LAST) sum += (await file.whole()).toString('latin1');
+      if (!file.name.startsWith(PIECES)) continue;
+      for await (const bytes of file.chunks()) {
+        digest.update(bytes);
+        yield bytes;
       }
     }
   } catch (error) {
     throw isOfGzip(error) ? invalid('it is damaged, or truncated', error) : error;
   }
-  if (sum.trim() !== digest.digest('hex'))
-    throw invalid('it is truncated, or was changed in transit');
+  if (sum.trim() !== digest.digest('hex')) throw tarFailure('truncated');
 }
 
-function headOf(head: Buffer) {
-  const text = (from: number, to: number) =>
-    head.toString('latin1', from, to).replace(/\0.*$/s, '');
-  const size = text(124, 136).trim();
-  // An archive ends with blocks of zeros.
-  if (size !== '' && !/^[0-7]+$/.test(size)) throw invalid('it is not a Strongroom snapshot');
-  const left = Number.parseInt(size || '0', 8);
-  return { name: text(0, 100), left, over: padding(left) };
+function tarFailure(fault: TarFault): Error {
+  return invalid(
+    fault === 'truncated'
+      ? 'it is truncated, or was changed in transit'
+      : 'it is not a Strongroom snapshot',
+  );
 }
 
 function isOfGzip(error: unknown): boolean {

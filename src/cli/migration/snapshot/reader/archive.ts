@@ -3,14 +3,12 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { readTar, type TarFault } from '../../../../formats/tar/index.ts';
 import { errorMessage, jsonObjectIn, StrongroomError } from '../../../../lib/index.ts';
 import { badSnapshot } from './bad-snapshot.ts';
 import { StateFile } from './state-file.ts';
 
-const BLOCK_BYTES = 512;
 const CHUNK_BYTES = 1024 * 1024;
-/** The limit for each file other than the state. */
-const SMALL_BYTES_MAX = 1024 * 1024;
 const [META, STATE, SUMS, SEALED_SUMS] = [
   'meta.json',
   'state.bin',
@@ -47,13 +45,12 @@ export async function openArchive(
   try {
     const [hash, small] = [createHash('sha256'), new Map<string, Buffer>()];
     let size = 0;
-    const input = new Input(unpacked[Symbol.asyncIterator]());
-    for await (const { name, length } of tarFiles(input)) {
+    for await (const { name, chunks, whole } of readTar(unpacked, tarFailure)) {
       if (small.has(name) || !([META, STATE, SUMS, SEALED_SUMS] as string[]).includes(name))
         throw badSnapshot(UNKNOWN);
-      small.set(name, name === STATE ? Buffer.alloc(0) : await input.small(length));
+      small.set(name, name === STATE ? Buffer.alloc(0) : await whole());
       if (name !== STATE) continue;
-      for await (const chunk of input.chunks(length)) {
+      for await (const chunk of chunks()) {
         hash.update(chunk);
         state.append(chunk);
         size += chunk.length;
@@ -80,10 +77,9 @@ export async function openArchive(
 export async function checkArchive(file: string, signal: AbortSignal): Promise<void> {
   const unpacked = unpack(file, signal);
   try {
-    const input = new Input(unpacked[Symbol.asyncIterator]());
     let isSealed = false;
-    for await (const { name, length } of tarFiles(input))
-      for await (const _ of input.chunks(length)) isSealed ||= name === SEALED_SUMS;
+    for await (const { name, chunks } of readTar(unpacked, tarFailure))
+      for await (const _ of chunks()) isSealed ||= name === SEALED_SUMS;
     if (!isSealed) throw cutOff();
   } catch (cause) {
     signal.throwIfAborted();
@@ -120,59 +116,8 @@ function checkFiles(files: ReadonlyMap<string, Buffer>, stateHash: string) {
   return { index, sums, sealedSums };
 }
 
-/** Yields the files of a tar archive (POSIX.1-2001). The caller reads exactly `length` bytes after each. */
-async function* tarFiles(input: Input) {
-  let largeSize: string | undefined;
-  for (;;) {
-    const header = await input.small(BLOCK_BYTES);
-    if (header.every((byte) => byte === 0)) return await input.drain();
-    const text = (from: number, to: number) =>
-      header.toString('latin1', from, to).split('\0')[0] ?? '';
-    const length = largeSize === undefined ? Number.parseInt(text(124, 136), 8) : Number(largeSize);
-    if (!text(257, 263).startsWith('ustar') || !(length >= 0)) throw badSnapshot(UNKNOWN);
-    largeSize = undefined;
-    // An extended header has the size of the next file, if that is 8 GiB or more.
-    if (text(156, 157) === 'x')
-      largeSize = /^\d+ size=(\d+)$/m.exec((await input.small(length)).toString())?.[1];
-    else yield { name: text(0, 100), length };
-    await input.small((BLOCK_BYTES - (length % BLOCK_BYTES)) % BLOCK_BYTES);
-  }
-}
-
-/** Reads exact numbers of bytes from a stream. */
-class Input {
-  readonly #source: AsyncIterator<Buffer>;
-  #rest: Buffer = Buffer.alloc(0);
-
-  constructor(source: AsyncIterator<Buffer>) {
-    this.#source = source;
-  }
-
-  async *chunks(length: number): AsyncGenerator<Buffer> {
-    for (let left = length; left > 0; ) {
-      if (this.#rest.length === 0) {
-        const next = await this.#source.next();
-        if (next.done === true) throw cutOff();
-        this.#rest = next.value;
-      }
-      const chunk = this.#rest.subarray(0, left);
-      this.#rest = this.#rest.subarray(chunk.length);
-      left -= chunk.length;
-      yield chunk;
-    }
-  }
-
-  async small(length: number): Promise<Buffer> {
-    if (length > SMALL_BYTES_MAX) throw badSnapshot(UNKNOWN);
-    const chunks: Buffer[] = [];
-    for await (const chunk of this.chunks(length)) chunks.push(chunk);
-    return Buffer.concat(chunks);
-  }
-
-  /** Reads to the end, where gzip has its own checksum. */
-  async drain(): Promise<void> {
-    while ((await this.#source.next()).done !== true);
-  }
+function tarFailure(fault: TarFault): StrongroomError {
+  return fault === 'truncated' ? cutOff() : badSnapshot(UNKNOWN);
 }
 
 function cutOff(cause?: unknown): StrongroomError {

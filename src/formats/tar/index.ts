@@ -1,0 +1,1 @@
+export { readTar, type TarFault, tarEnd, tarEntry } from './tar.ts';
