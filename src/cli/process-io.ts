@@ -2,7 +2,7 @@ import { homedir, userInfo } from 'node:os';
 import { isAbsolute } from 'node:path';
 import { addAbortSignal, type Readable } from 'node:stream';
 import type { Notice } from '../client/index.ts';
-import { CaFile, caText, StrongroomError } from '../lib/index.ts';
+import { CaFile, caText, readBody, StrongroomError } from '../lib/index.ts';
 import { unwritable } from './errors/file-trouble.ts';
 import { usageError } from './errors/usage.ts';
 import { textOf } from './input/secret-text.ts';
@@ -125,13 +125,8 @@ function stdinUntil(signal: AbortSignal): Readable {
 }
 
 async function readStdin(signal: AbortSignal): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of stdinUntil(signal)) {
-    bytes += (chunk as Buffer).length;
-    if (bytes > STDIN_BYTES_MAX)
-      throw usageError(`Cannot read more than ${STDIN_BYTES_MAX} bytes from standard input`);
-    chunks.push(chunk as Buffer);
-  }
-  return textOf(Buffer.concat(chunks), 'standard input');
+  const bytes = await readBody(stdinUntil(signal), STDIN_BYTES_MAX);
+  if (bytes === undefined)
+    throw usageError(`Cannot read more than ${STDIN_BYTES_MAX} bytes from standard input`);
+  return textOf(bytes, 'standard input');
 }

@@ -152,6 +152,7 @@ export { encodeFields, ProtoFields, readVarint } from './proto-fields.ts';
 export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from './random.ts';
 export { type OnBack, ReachabilityProbes } from './reachability-probes.ts';
 export { isReadFault, readAroundFaults } from './read-around-faults.ts';
+export { readBody, responseBytes, responseText } from './read-body.ts';
 export { RecentCache } from './recent-cache.ts';
 export {
   FORMAT_MIN,
@@ -162,7 +163,6 @@ export {
   VERSION_HEADER,
 } from './releases.ts';
 export { RequestPace } from './request-pace.ts';
-export { responseText } from './response-text.ts';
 export { safeForTerminal } from './safe-for-terminal.ts';
 export {
   encodingFault,

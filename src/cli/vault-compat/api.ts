@@ -1,10 +1,18 @@
 import { readdirSync } from 'node:fs';
-import { type ClientRequest, type IncomingMessage, request as plainRequest } from 'node:http';
-import { type RequestOptions, request as secureRequest } from 'node:https';
+import { type ClientRequest, type IncomingMessage } from 'node:http';
+import { type RequestOptions } from 'node:https';
 import { join } from 'node:path';
-import { noticeIn, sniOptions } from '../../client/vault-http/index.ts';
 import {
-  caOption,
+  apiPath,
+  bodyHeaders,
+  callerHeaders,
+  noticeIn,
+  openRequest,
+  RESPONSE_BYTES_MAX,
+  sniOptions,
+  tlsOptions,
+} from '../../client/vault-http/index.ts';
+import {
   connectFailureIn,
   consistencyHeader,
   isSameToken,
@@ -44,11 +52,10 @@ type WriteBody = (request: ClientRequest) => unknown;
 
 /** The header that keeps a response from being wrapped, even if the user has passed -wrap-ttl. */
 export const UNWRAPPED = { 'x-vault-wrap-ttl': '' };
-const BODY_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
- * The HTTP API of a server, with the address and credentials from the flags and variables of `vault`. It doesn't use
- * `VaultHttp`, because it follows redirects, streams snapshots, times out only on silence and keeps Node's error texts.
+ * The HTTP API of a server, with the address and credentials from the flags and variables of `vault`. Unlike
+ * `VaultHttp`, it follows redirects, streams snapshots, times out only on silence and keeps Node's error texts.
  */
 export class Api {
   address: URL;
@@ -101,19 +108,18 @@ export class Api {
     const folder = setting('ca-path');
     const readCa = this.address.protocol === 'http:' ? readLines : readRequiredLines;
     const ca = file('ca-cert', readCa) ?? (folder === undefined ? own?.ca : filesIn(folder));
-    const cert = file('client-cert');
-    const key = file('client-key');
-    const servername = setting('tls-server-name');
-    this.#sni = servername === undefined ? own?.serverName : undefined;
+    const serverName = setting('tls-server-name');
+    this.#sni = serverName === undefined ? own?.serverName : undefined;
     this.#options = {
       agent: false,
       timeout: parseDuration(io.env['VAULT_CLIENT_TIMEOUT'] || '60s'),
-      ...caOption(ca),
-      ...(cert === undefined ? {} : { cert }),
-      ...(key === undefined ? {} : { key }),
-      ...(servername === undefined ? {} : { servername }),
-      // The certificate check is skipped only if the user requests that, for example for a self-signed certificate.
-      ...(isTrue(setting('tls-skip-verify')) ? { rejectUnauthorized: false } : {}),
+      ...tlsOptions({
+        ca,
+        certificate: file('client-cert'),
+        privateKey: file('client-key'),
+        serverName,
+        skipsVerification: isTrue(setting('tls-skip-verify')),
+      }),
     };
   }
 
@@ -197,8 +203,7 @@ export class Api {
 
   #urlOf(path: string): URL {
     const [pathname = '', query] = path.split('?');
-    const encoded = pathname.split('/').map(encodeURIComponent).join('/');
-    return new URL(`/v1/${encoded}${query === undefined ? '' : `?${query}`}`, this.address);
+    return new URL(apiPath(pathname) + (query === undefined ? '' : `?${query}`), this.address);
   }
 
   #ownToken(): Readonly<Record<string, string>> {
@@ -211,28 +216,14 @@ export class Api {
     body: string | undefined,
     headers: object,
   ): Promise<Response<Body>> {
-    const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-    // The length is set explicitly, because Node would omit it for a DELETE, and the server would ignore the body.
-    const content =
-      body === undefined ? {} : { 'content-type': type, 'content-length': Buffer.byteLength(body) };
-    let timeout: Error | undefined;
     const { response } = await this.#openAnyNode(
       method,
       () => this.#urlOf(path),
-      { ...content, ...headers },
-      (request) => {
-        request.on('timeout', () => {
-          timeout = new Error('the request timed out');
-          request.destroy(timeout);
-        });
-        request.end(body);
-      },
+      { ...bodyHeaders(method, body), ...headers },
+      (request) =>
+        request.on('timeout', () => request.destroy(new Error('the request timed out'))).end(body),
     );
-    const text = (
-      await responseText(response, BODY_BYTES_MAX).catch((error) =>
-        Promise.reject(timeout ?? error),
-      )
-    ).trim();
+    const text = (await responseText(response, RESPONSE_BYTES_MAX)).trim();
     const { statusCode: status = 0 } = response;
     const parsed = text === '' ? undefined : parse<Body>(text);
     if (status < 400 || (status === 404 && (parsed?.errors ?? []).length === 0))
@@ -247,7 +238,7 @@ export class Api {
     const { response, url } = await this.#openAnyNode(method, first, {}, write);
     const { statusCode: status = 0 } = response;
     if (status < 300) return response;
-    const text = await responseText(response, BODY_BYTES_MAX);
+    const text = await responseText(response, RESPONSE_BYTES_MAX);
     throw new Refused(status, parse(text)?.errors ?? [text], method, url);
   }
 
@@ -272,13 +263,18 @@ export class Api {
     write: WriteBody,
     mayRedirect = this.#followsRedirects,
   ): Promise<{ readonly response: IncomingMessage; readonly url: URL }> {
-    const send = url.protocol === 'http:' ? plainRequest : secureRequest;
     const headers = { ...this.#headers, ...this.#ownToken(), ...ownHeaders };
     const { signal } = this.#io;
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const options = { ...this.#options, ...sniOptions(this.#sni, url.hostname) };
-      const request = send(url, { ...options, method, signal, headers }, resolve);
-      write(request.on('error', (error) => reject(explained(error, url))));
+    const options = {
+      ...this.#options,
+      ...sniOptions(this.#sni, url.hostname),
+      method,
+      signal,
+      headers,
+    };
+    const response = await openRequest(url, options, {
+      write,
+      failure: (cause) => explained(cause, url),
     });
     const { location } = response.headers;
     const { warning, ...age } = noticeIn(response.headers);
@@ -345,8 +341,7 @@ function headersOf(
   return {
     ...consistencyHeader(chosenConsistency(io)),
     ...Object.fromEntries(own),
-    'x-vault-request': 'true',
-    ...(namespace === '' ? {} : { 'x-vault-namespace': namespace }),
+    ...callerHeaders({ namespace }),
     ...(wrap === '' ? {} : { 'x-vault-wrap-ttl': wrap }),
     ...(codes.length === 0 ? {} : { 'x-vault-mfa': codes }),
     ...(options.flag('policy-override') ? { 'x-vault-policy-override': 'true' } : {}),

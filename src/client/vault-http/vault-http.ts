@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events';
 import {
+  type ClientRequest,
   type IncomingHttpHeaders,
   type OutgoingHttpHeaders,
   Agent as PlainAgent,
-  request as plainRequest,
 } from 'node:http';
-import { type RequestOptions, Agent as SecureAgent, request as secureRequest } from 'node:https';
+import { type RequestOptions, Agent as SecureAgent } from 'node:https';
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import {
   type Backoff,
@@ -22,6 +22,7 @@ import {
   parseExactly,
   type Random,
   reportNotice,
+  responseBytes,
   StrongroomError,
   SystemRandom,
   sleep,
@@ -31,6 +32,13 @@ import {
   waitingClock,
   whyLost,
 } from '../../lib/index.ts';
+import {
+  apiPath,
+  bodyHeaders,
+  callerHeaders,
+  openRequest,
+  RESPONSE_BYTES_MAX,
+} from './open-request.ts';
 
 export interface VaultHttpOptions {
   /** The servers, as `https://host:port`, `http://host:port` or `unix:///path`. The first one that answers is used. */
@@ -95,7 +103,6 @@ export interface VaultResponse {
 }
 
 const TIMEOUT_MS = 60_000;
-const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 const FRESHNESS_HEADERS = ['x-vault-index', 'x-vault-forward'];
 const SOCKETS_MAX = 16;
 const PAUSE: Backoff = { minMs: 1_000, maxMs: 15_000 };
@@ -183,7 +190,7 @@ export class VaultHttp implements Disposable {
     return this.#options.isRepeatable === true || mayRetry(request, error);
   }
 
-  #sendTo(server: URL, request: VaultHttpRequest): Promise<VaultResponse> {
+  async #sendTo(server: URL, request: VaultHttpRequest): Promise<VaultResponse> {
     const { method, answerBytesMax = RESPONSE_BYTES_MAX } = request;
     const isSocket = server.protocol === 'unix:';
     const isSecure = server.protocol === 'https:';
@@ -198,74 +205,59 @@ export class VaultHttp implements Disposable {
       ...(isSocket ? { socketPath: decodeURIComponent(server.pathname) } : {}),
     };
     const name = isSocket ? server.href : server.host;
-    return new Promise((resolve, reject) => {
-      signal?.throwIfAborted();
-      let isSent = false;
-      const sent = (isSecure ? secureRequest : plainRequest)(url, options, (response) => {
-        const pieces: Buffer[] = [];
-        let bytes = 0;
-        response.on('data', (piece: Buffer) => {
-          bytes += piece.length;
-          if (bytes > answerBytesMax) sent.destroy(new Error('the response is too large'));
-          else pieces.push(piece);
-        });
-        response.on('error', (error) => reject(lost(name, error)));
-        response.on('end', () => {
-          const all = Buffer.concat(pieces);
-          const { statusCode: status = 0, headers } = response;
-          resolve({ status, headers, bytes: all, body: jsonIn(all) });
-        });
-      });
-      sent.on('socket', (socket) => {
-        const connected = () => {
-          isSent = true;
-        };
-        if (!socket.connecting) connected();
-        else socket.once(isSecure ? 'secureConnect' : 'connect', connected);
-      });
-      sent.on('error', (error) =>
-        reject(isSent ? lost(name, error, server.protocol === 'http:') : unreachable(name, error)),
-      );
-      // The timeout doesn't use `AbortSignal.any`, because a combined signal costs more than the request and stays in
-      // memory as long as its sources.
-      const abort = (why: string) => sent.destroy(new Error(why));
-      const timer = setTimeout(() => abort(`timed out after ${timeoutMs} ms`), timeoutMs);
-      const cancel = () => abort('the request was cancelled');
-      if (signal !== undefined) {
-        // The signal's limit of listeners is lifted, because a whole program with many parallel requests may share it.
-        setMaxListeners(0, signal);
-        signal.addEventListener('abort', cancel, { once: true });
-      }
-      sent.once('close', () => {
-        clearTimeout(timer);
-        signal?.removeEventListener('abort', cancel);
-      });
-      sent.end(body);
+    signal?.throwIfAborted();
+    const response = await openRequest(url, options, {
+      write: (sent) => limited(sent, timeoutMs, signal).end(body),
+      failure: (cause, isSent) =>
+        isSent ? lost(name, cause, server.protocol === 'http:') : unreachable(name, cause),
     });
+    const bytes = await responseBytes(response, answerBytesMax).catch((cause: Error) => {
+      throw lost(name, cause);
+    });
+    const { statusCode: status = 0, headers } = response;
+    return { status, headers, bytes, body: jsonIn(bytes) };
   }
 
   #headersOf(request: VaultHttpRequest, body: Uint8Array | undefined): OutgoingHttpHeaders {
     const token = request.token ?? this.#options.token ?? '';
     const namespace = request.namespace ?? this.#options.namespace ?? '';
     const consumer = request.consumer ?? this.#options.consumer ?? '';
-    const type = request.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     // A program behind a proxy may request its own freshness, also in Vault's way.
     const hasOwn =
       this.#options.consistency?.kind !== 'linearizable' &&
       FRESHNESS_HEADERS.some((name) => request.headers?.[name] !== undefined);
     return {
-      'x-vault-request': 'true',
+      ...callerHeaders({ token, namespace, consumer }),
       ...(hasOwn ? {} : consistencyHeader(this.#options.consistency)),
-      ...(token === '' ? {} : { 'x-vault-token': token }),
-      ...(namespace === '' ? {} : { 'x-vault-namespace': namespace }),
-      ...(consumer === '' ? {} : { 'x-strongroom-consumer': consumer }),
-      // The length is set explicitly, because Node would omit it for a DELETE, and the server would ignore the body.
-      ...(body === undefined ? {} : { 'content-type': type, 'content-length': body.length }),
+      ...bodyHeaders(request.method, body),
     };
   }
 }
 
-export function tlsOptions(options: VaultHttpOptions): ConnectionOptions {
+/**
+ * Destroys a request when its time is over or the signal fires. It doesn't use `AbortSignal.any`, because a combined
+ * signal costs more than the request and stays in memory as long as its sources.
+ */
+function limited(
+  request: ClientRequest,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+): ClientRequest {
+  const abort = (why: string) => request.destroy(new Error(why));
+  const timer = setTimeout(() => abort(`timed out after ${timeoutMs} ms`), timeoutMs);
+  const cancel = () => abort('the request was cancelled');
+  if (signal !== undefined) {
+    // The signal's limit of listeners is lifted, because a whole program with many parallel requests may share it.
+    setMaxListeners(0, signal);
+    signal.addEventListener('abort', cancel, { once: true });
+  }
+  return request.once('close', () => {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', cancel);
+  });
+}
+
+export function tlsOptions(options: Omit<VaultHttpOptions, 'addresses'>): ConnectionOptions {
   const { ca, certificate, privateKey, serverName, skipsVerification } = options;
   return {
     ...caOption(ca),
@@ -291,7 +283,7 @@ function parseAddress(address: string): URL {
 
 function urlOf(server: URL, { path, query = {} }: VaultHttpRequest): URL {
   const url = new URL(server);
-  url.pathname += `${url.pathname.endsWith('/') ? '' : '/'}v1/${path.split('/').map(encodeURIComponent).join('/')}`;
+  url.pathname = url.pathname.replace(/\/$/, '') + apiPath(path);
   for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
   return url;
 }

@@ -1,7 +1,7 @@
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
-import type { Reach } from '../../lib/index.ts';
+import { type Reach, responseBytes } from '../../lib/index.ts';
 import { egressAgent } from './egress-agent.ts';
 
 const RESPONSE_BYTES_MAX = 1024 * 1024;
@@ -58,20 +58,10 @@ export async function sendOutside(url: URL, query: OutsideRequest): Promise<Http
         ...(ca === undefined || ca === '' ? {} : { ca }),
       },
       (response) => {
-        const pieces: Buffer[] = [];
-        let bytes = 0;
-        response.on('data', (piece: Buffer) => {
-          bytes += piece.length;
-          if (bytes > answerBytesMax) request.destroy(new Error('The response is too large'));
-          else pieces.push(piece);
-        });
-        response.on('error', reject);
-        response.on('end', () =>
-          resolve({
-            status: response.statusCode ?? 0,
-            headers: response.headers,
-            bytes: Buffer.concat(pieces),
-          }),
+        const { statusCode: status = 0 } = response;
+        responseBytes(response, answerBytesMax).then(
+          (bytes) => resolve({ status, headers: response.headers, bytes }),
+          reject,
         );
       },
     );

@@ -4,6 +4,7 @@ import {
   type Clock,
   type Payload,
   type Random,
+  readBody,
   StrongroomError,
   sleep,
 } from '../../../lib/index.ts';
@@ -131,15 +132,10 @@ function verdictOn(pod: Pod, settings: InjectorSettings, log: Logger): Payload {
 async function reviewIn(
   request: IncomingMessage,
 ): Promise<{ readonly uid: string; readonly object: Pod } | undefined> {
-  const pieces: Buffer[] = [];
-  let bytes = 0;
-  for await (const piece of request as AsyncIterable<Buffer>) {
-    bytes += piece.length;
-    if (bytes > BODY_BYTES_MAX) return undefined;
-    pieces.push(piece);
-  }
+  const body = await readBody(request, BODY_BYTES_MAX, { drainsRest: true });
+  if (body === undefined) return undefined;
   try {
-    const { request: admission } = JSON.parse(Buffer.concat(pieces).toString('utf8'));
+    const { request: admission } = JSON.parse(body.toString('utf8'));
     return typeof admission?.uid === 'string' && typeof admission.object === 'object'
       ? admission
       : undefined;

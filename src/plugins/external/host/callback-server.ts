@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createSecureServer, type ServerHttp2Stream } from 'node:http2';
 import { join } from 'node:path';
-import { type Clock, RequestPace, StrongroomError } from '../../../lib/index.ts';
+import { type Clock, RequestPace, readBody, StrongroomError } from '../../../lib/index.ts';
 import type { PluginProcess } from './plugin-process.ts';
 import { MESSAGE_BYTES_MAX } from './wire.ts';
 
@@ -46,7 +46,8 @@ export async function serveCallbacks(
     }
     const name = headers[':path'] ?? '';
     const answer = async () => {
-      const request = await bodyOf(stream);
+      const request = await readBody(stream, MESSAGE_BYTES_MAX);
+      if (request === undefined) return;
       await wait(request.length + 1);
       const method = process.isRunning ? methods.get(name) : undefined;
       if (method === undefined) return fail(stream, UNIMPLEMENTED, `${name} is not supported`);
@@ -73,23 +74,6 @@ export async function serveCallbacks(
 }
 
 const HEADERS = { ':status': 200, 'content-type': 'application/grpc' };
-
-function bodyOf(stream: ServerHttp2Stream): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const pieces: Buffer[] = [];
-    let bytes = 0;
-    stream.on('data', (piece: Buffer) => {
-      bytes += piece.length;
-      if (bytes <= MESSAGE_BYTES_MAX) pieces.push(piece);
-      else stream.destroy();
-    });
-    const cut = () => reject(new Error('The call was cancelled'));
-    stream.once('close', cut).once('end', () => {
-      stream.off('close', cut);
-      resolve(Buffer.concat(pieces));
-    });
-  });
-}
 
 function fail(stream: ServerHttp2Stream, status: number, text: string): void {
   if (stream.closed || stream.destroyed) return;

@@ -1,7 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
-import { utf8Text } from '../../../../../lib/index.ts';
+import { readBody, utf8Text } from '../../../../../lib/index.ts';
 import { AcmeProblem } from '../problem.ts';
 import type { Challenged, ChallengeLimits } from './challenged.ts';
 
@@ -93,12 +93,7 @@ async function bodyOf(response: IncomingMessage) {
     response.destroy();
     throw new Error(`it responded with ${statusCode}`);
   }
-  const pieces: Buffer[] = [];
-  let bytes = 0;
-  for await (const piece of response as AsyncIterable<Buffer>) {
-    bytes += piece.length;
-    if (bytes > BODY_BYTES_MAX) throw new Error('its response is too large');
-    pieces.push(piece);
-  }
-  return { body: utf8Text(Buffer.concat(pieces)), location: undefined };
+  const body = await readBody(response, BODY_BYTES_MAX);
+  if (body === undefined) throw new Error('its response is too large');
+  return { body: utf8Text(body), location: undefined };
 }
