@@ -10,6 +10,7 @@ export { type Backoff, backoffMs, spreadBackoffMs } from './backoff.ts';
 export { base32, fromBase32 } from './base32.ts';
 export { bytesOfBase64 } from './base64.ts';
 export { blankFault, readCaFile, refuseEmptyCa } from './blank-file.ts';
+export { booleanIn, isTrue } from './boolean-text.ts';
 export type { Branded } from './brand.ts';
 export { ByteReader, CodecError, NewerFormatError, readU32, readU64 } from './byte-reader.ts';
 export { ByteSlab } from './byte-slab.ts';
@@ -63,7 +64,14 @@ export { faultOfConsumer } from './consumer-name.ts';
 export { CryptoThreads, rsaThread } from './crypto-threads.ts';
 export { type Deferred, deferred } from './deferred.ts';
 export { type DerValue, derInside, derValueAt, derValues } from './der.ts';
-export { durationMs, exactDurationText } from './duration.ts';
+export {
+  DAY_MS,
+  durationMs,
+  exactDurationText,
+  goDuration,
+  sumOfUnitsMs,
+  vaultDuration,
+} from './duration.ts';
 export { errorMessage } from './errors/error-message.ts';
 export { type ErrorCode, errorTable, RESTORING_REFUSAL } from './errors/error-table.ts';
 export { afterUnknownOutcome, afterWrite, mayBeApplied, uncertainCode } from './errors/outcome.ts';
@@ -91,7 +99,6 @@ export { isOpenToOthers } from './file-readers.ts';
 export { correctFlippedBit, crcPolynomials, isWithinOneBit } from './flipped-bit.ts';
 export { forkedPids, forkProgram } from './fork-program.ts';
 export { isLike } from './glob.ts';
-export { goDuration } from './go-duration.ts';
 export { GRPC_PREFIX_BYTES, grpcFrame, grpcMessageLength, isOneGrpcFrame } from './grpc-frame.ts';
 export { guessCosts } from './guess-costs.ts';
 export { homePath } from './home-path.ts';

@@ -2,6 +2,7 @@ import { hasCode, type Payload } from '../../lib/index.ts';
 import type { messages, RequestOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { isYes } from '../input/is-yes.ts';
 import { diffText } from '../output/policy-preview.ts';
 import { safeForTerminal } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
@@ -66,7 +67,7 @@ export async function rollBack(cli: Cli, path: string): Promise<number> {
   if (!options.flag('yes')) {
     io.err(changesText(changes));
     const answer = await io.ask(`Roll back to version ${version}? (yes/no) `);
-    if (!/^\s*y(?:es)?\s*$/i.test(answer ?? '')) {
+    if (!isYes(answer)) {
       io.err(
         `Nothing was changed${answer === undefined ? ': without a terminal, add --yes' : ''}\n`,
       );

@@ -1,9 +1,10 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { isTrue, StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
+import { isYes } from '../input/is-yes.ts';
 import { readRequiredLines, readSecretText } from '../input/secret-text.ts';
 import type { ImportOptions, ImportOutcome, Proof, Tally } from '../migration/index.ts';
 import { Progress } from '../output/progress.ts';
@@ -176,7 +177,7 @@ async function sourceOf(cli: Cli) {
     certificate: file(sourceVariable(cli, 'CLIENT_CERT')),
     privateKey: file(sourceVariable(cli, 'CLIENT_KEY')),
     serverName: sourceVariable(cli, 'TLS_SERVER_NAME'),
-    skipsVerification: /^(?:1|t|true)$/i.test(sourceVariable(cli, 'SKIP_VERIFY') ?? ''),
+    skipsVerification: isTrue(sourceVariable(cli, 'SKIP_VERIFY')),
   };
 }
 
@@ -191,7 +192,7 @@ async function isAgreed(cli: Cli, plan: ImportOutcome): Promise<boolean> {
   const answer = cli.io.isTerminal
     ? await cli.io.ask(`${planOf(plan)}\nImport it? (yes/no) `)
     : undefined;
-  if (answer !== undefined) return /^\s*y(?:es)?\s*$/i.test(answer);
+  if (answer !== undefined) return isYes(answer);
   printPlan(cli, plan);
   cli.io.err('Nothing was changed: add --yes to import\n');
   return false;

@@ -5,6 +5,7 @@ import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
+import { isYes } from '../input/is-yes.ts';
 import { folderPath } from '../input/secret-path.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 
@@ -70,7 +71,7 @@ async function promote(cli: Cli, from: string, to: string): Promise<number> {
   const isAsked = !options.flag('yes');
   if (isAsked) {
     const answer = io.isTerminal ? await io.ask(`${table}Promote? (yes/no) `) : undefined;
-    if (!/^\s*y(?:es)?\s*$/i.test(answer ?? '')) {
+    if (!isYes(answer)) {
       if (answer === undefined) finish(table);
       io.err(`Nothing was changed${answer === undefined ? ': add --yes to promote' : ''}\n`);
       return exitStatus.local;

@@ -3,6 +3,7 @@ import { hasCode, StrongroomError, shellWord } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { isYes } from '../input/is-yes.ts';
 import { policyText } from '../input/policy-text.ts';
 import { diffText, type PolicyPreview, previewText } from '../output/policy-preview.ts';
 import { renderTable } from '../output/table.ts';
@@ -91,7 +92,7 @@ async function change(
   const preview = await previewOf(cli, name, policy);
   io.err(previewText(preview, policy));
   const answer = await io.ask(`${policy === '' ? 'Delete' : 'Save'}? (yes/no) `);
-  if (!/^\s*y(?:es)?\s*$/i.test(answer ?? '')) {
+  if (!isYes(answer)) {
     const how = options.flag('confirm') ? 'leave out --confirm' : 'add --yes';
     io.err(`Nothing was changed${answer === undefined ? `: without a terminal, ${how}` : ''}\n`);
     return exitStatus.local;

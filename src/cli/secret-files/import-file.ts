@@ -10,6 +10,7 @@ import { hasCode, StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
+import { isYes } from '../input/is-yes.ts';
 import { fromFile, readImportedFile } from '../input/secret-file.ts';
 import { safeForTerminal } from '../output/table.ts';
 import { AwaitingApproval } from '../requests/approval-requests.ts';
@@ -102,7 +103,7 @@ async function isAgreed({ io, options }: Cli, pending: readonly Planned[]): Prom
   );
   if (!losesValues || options.flag('yes') || !io.isTerminal) return true;
   const answer = await io.ask('Import it? (yes/no) ');
-  return answer === undefined || /^\s*y(?:es)?\s*$/i.test(answer);
+  return answer === undefined || isYes(answer);
 }
 
 function previewOf({ name, before, changes }: Planned): string {

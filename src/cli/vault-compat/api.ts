@@ -16,6 +16,7 @@ import {
   connectFailureIn,
   consistencyHeader,
   isSameToken,
+  isTrue,
   type Payload,
   parseExactly,
   responseText,
@@ -35,7 +36,6 @@ import { maySend } from '../requests/token-issuer.ts';
 import { CommandFailure, Refused, required, Wrapped } from './failures.ts';
 import type { Connection } from './flags.ts';
 import { storedToken, tokenFile, vaultToken } from './token-file.ts';
-import { isTrue } from './typed-command.ts';
 import { NotSent, type RequestPrinter, requestPrinterOf, type Unsent } from './unsent-request.ts';
 
 interface Response<Body> {

@@ -1,4 +1,4 @@
-import { type Payload, plainNumber, stringifyExactly } from '../../lib/index.ts';
+import { type Payload, plainNumber, stringifyExactly, vaultDuration } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
 import type { Invocation } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
@@ -54,10 +54,10 @@ export class Printer {
     // In JSON and YAML, the warnings are part of the document.
     if (this.isTable) this.warn(response.warnings);
     const { auth, wrap_info, lease_duration: seconds = 0 } = response;
-    const refresh = seconds > 0 ? { refresh_interval: formatSeconds(seconds) } : {};
+    const refresh = seconds > 0 ? { refresh_interval: vaultDuration(seconds) } : {};
     const wrapping = wrap_info && wrappingRows(fields);
     const rows = {
-      ...(leaseFields(response, formatSeconds) ?? refresh),
+      ...(leaseFields(response, vaultDuration) ?? refresh),
       ...(auth ? quoted(fields) : (wrapping ?? sorted(fields))),
     };
     await this.print(documentOf(response), () =>
@@ -142,7 +142,7 @@ export function keyValues(entries: Payload): string {
     const value = plainNumber(input);
     return [
       name,
-      DURATION.test(name) && typeof value === 'number' ? formatSeconds(value) : goText(input),
+      DURATION.test(name) && typeof value === 'number' ? vaultDuration(value) : goText(input),
     ];
   });
   return renderTable(['Key', 'Value'], rows, 'kept');
@@ -180,14 +180,14 @@ function inner(value: unknown): string {
 
 /** Returns the part of a response that people read: the fields of a token, of a wrapped response, or the data. */
 export function fieldsOf({ auth, wrap_info: wrap, data }: http.Envelope): Payload {
-  if (wrap) return wrappingFields(wrap, formatSeconds);
+  if (wrap) return wrappingFields(wrap, vaultDuration);
   if (!auth) return data ?? {};
   if (auth.mfa_requirement) return factorsOf(auth.mfa_requirement);
   const meta = Object.entries(auth.metadata ?? {});
   return {
     token: auth.client_token,
     token_accessor: auth.accessor,
-    token_duration: auth.lease_duration === 0 ? '∞' : formatSeconds(auth.lease_duration ?? 0),
+    token_duration: auth.lease_duration === 0 ? '∞' : vaultDuration(auth.lease_duration ?? 0),
     token_renewable: auth.renewable,
     token_policies: auth.token_policies ?? auth.policies,
     identity_policies: auth.identity_policies ?? [],
@@ -233,14 +233,4 @@ export function documentOf(response: http.Envelope & { readonly mount_type?: str
     ...(wrap_info ? { wrap_info: { wrapped_accessor: '', ...wrap_info } } : {}),
     ...(response.mount_type ? { mount_type: response.mount_type } : {}),
   };
-}
-
-/** Formats seconds like `vault`: "768h", "1h30m", "45s". */
-export function formatSeconds(seconds: number): string {
-  const parts = [
-    [Math.floor(seconds / 3600), 'h'],
-    [Math.floor((seconds % 3600) / 60), 'm'],
-    [seconds % 60, 's'],
-  ] as const;
-  return parts.flatMap(([count, unit]) => (count > 0 ? [`${count}${unit}`] : [])).join('') || '0s';
 }

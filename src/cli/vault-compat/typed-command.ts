@@ -1,4 +1,4 @@
-import { nearestWord } from '../../lib/index.ts';
+import { booleanIn, isTrue, nearestWord } from '../../lib/index.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import type { Flag } from '../input/flag.ts';
@@ -82,11 +82,6 @@ export function splitPair(pair: string): [key: string, value: string] {
   return [pair.slice(0, at), pair.slice(at + 1)];
 }
 
-/** Whether a text means true, by the rules of Go's `ParseBool`. */
-export function isTrue(text: string | undefined): boolean {
-  return /^(?:1|t|true)$/i.test(text ?? '');
-}
-
 function flagOf(name: string, flags: VaultFlags): readonly [string, Flag] | undefined {
   const own = Object.hasOwn(flags, name) ? flags[name] : undefined;
   if (own !== undefined) return [name, own];
@@ -119,7 +114,7 @@ function faultOf({ takes, choices }: Flag, value: string): string | undefined {
     return `use one of ${choices.join(', ')}`;
   switch (takes) {
     case 'switch':
-      return /^(?:1|t|true|0|f|false)$/i.test(value) ? undefined : 'use true or false';
+      return booleanIn(value) === undefined ? 'use true or false' : undefined;
     case 'count':
       return /^-?\d{1,15}$/.test(value) ? undefined : 'use a whole number';
     case 'duration':

@@ -1,4 +1,5 @@
 import {
+  booleanIn,
   bytesOfBase64,
   durationMs,
   isPayload,
@@ -199,8 +200,8 @@ export class Fields {
     if (value === undefined || value === '') return undefined;
     if (typeof value === 'boolean') return value;
     const text = isPlain(value) ? String(value) : '';
-    if (/^(?:1|t|true)$/i.test(text)) return true;
-    if (/^(?:0|f|false)$/i.test(text)) return false;
+    const flag = booleanIn(text);
+    if (flag !== undefined) return flag;
     throw unfit(name, 'true or false');
   }
 

@@ -12,6 +12,7 @@ import {
   type Table,
 } from '../../../seal/ceremony/index.ts';
 import { usageError } from '../../errors/usage.ts';
+import { isYes } from '../../input/is-yes.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 import type { CliIo } from '../../io.ts';
 import { RemoteQuestions } from './remote-questions.ts';
@@ -64,7 +65,7 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
         const answer = await ask(
           `${titled(by)}: is it as expected? Enter for yes, "no" if not, "stop" to continue later`,
         );
-        if (answer === '' || /^y(es)?$/i.test(answer)) return { kind: 'as-expected' };
+        if (answer === '' || isYes(answer)) return { kind: 'as-expected' };
         if (!/^no?$/i.test(answer)) continue;
         const reason = await ask('What is different? It is recorded, and everybody signs it');
         if (reason !== '') return { kind: 'deviates', reason };

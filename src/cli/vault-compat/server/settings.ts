@@ -5,7 +5,7 @@ import {
   isBlock,
   parseHcl,
 } from '../../../formats/hcl/index.ts';
-import { StrongroomError } from '../../../lib/index.ts';
+import { booleanIn, StrongroomError } from '../../../lib/index.ts';
 import { parseDuration } from '../../input/durations.ts';
 
 /**
@@ -68,9 +68,8 @@ export class Settings {
   flag(name: string): boolean | undefined {
     const text = this.#text(name);
     if (text === undefined) return undefined;
-    // Booleans may be written in all the ways that Go accepts.
-    if (/^(?:1|t|true)$/i.test(text)) return true;
-    if (/^(?:0|f|false)$/i.test(text)) return false;
+    const flag = booleanIn(text);
+    if (flag !== undefined) return flag;
     throw refused(`${this.nameOf(name)} must be true or false`);
   }
 

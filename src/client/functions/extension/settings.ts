@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { durationMs, StrongroomError, splitAddress } from '../../../lib/index.ts';
+import { durationMs, isTrue, StrongroomError, splitAddress } from '../../../lib/index.ts';
 import type { CacheOptions } from '../cached-responses.ts';
 import { addressesIn, connectionIn, type Environment } from '../connection.ts';
 import type { SessionOptions } from '../vault-session.ts';
@@ -57,7 +57,7 @@ export function settingsIn(environment: Environment): ExtensionSettings {
       ...connection,
       addresses,
       login: functionLogin({ provider, role }, environment),
-      skipsVerification: /^(?:1|t|true)$/i.test(of('VAULT_SKIP_VERIFY')),
+      skipsVerification: isTrue(of('VAULT_SKIP_VERIFY')),
       timeoutMs: durationMs(of('VAULT_CLIENT_TIMEOUT')) || undefined,
       stalenessMs: durationMs(of('STRONGROOM_STALENESS')),
     },
@@ -66,7 +66,7 @@ export function settingsIn(environment: Environment): ExtensionSettings {
       offlineMs: durationMs(of('STRONGROOM_OFFLINE_TTL')) ?? 0,
       paths: [...files.map(({ path }) => path), ...prefetched],
     },
-    cachesByDefault: ttlMs > 0 && /^(?:1|t|true)$/i.test(of('VAULT_DEFAULT_CACHE_ENABLED')),
+    cachesByDefault: ttlMs > 0 && isTrue(of('VAULT_DEFAULT_CACHE_ENABLED')),
     prefetched,
     files,
     proxy: mode === 'file' ? undefined : splitAddress(of('STRONGROOM_PROXY_LISTEN') || PROXY),

@@ -1,5 +1,5 @@
 import { type HclBlock, type HclValue, isBlock, readDuration } from '../../../formats/hcl/index.ts';
-import { nearestWord } from '../../../lib/index.ts';
+import { booleanIn, nearestWord } from '../../../lib/index.ts';
 
 /** A fault or a setting without effect, with its location. One sentence that includes the remedy. */
 export interface ConfigFault {
@@ -76,8 +76,8 @@ export class ConfigBlock {
     const item = this.#last(name);
     const text = this.text(name);
     if (item === undefined || text === undefined) return undefined;
-    if (/^(?:1|t|true)$/i.test(text)) return true;
-    if (/^(?:0|f|false)$/i.test(text)) return false;
+    const flag = booleanIn(text);
+    if (flag !== undefined) return flag;
     return this.#wrong(item, 'must be true or false');
   }
 

@@ -9,6 +9,7 @@ import {
   errorMessage,
   faultOfConsumer,
   homePath,
+  isTrue,
   parseConsistency,
   readCaFolder,
   savedLines,
@@ -69,7 +70,7 @@ export function connectionOf(
     certificate: pem(override(flags.clientCert, 'CLIENT_CERT', 'client_cert'), 'client_cert'),
     privateKey: pem(override(flags.clientKey, 'CLIENT_KEY', 'client_key'), 'client_key'),
     serverName: override(flags.tlsServerName, 'TLS_SERVER_NAME', 'tls_server_name'),
-    skipsVerification: flags.tlsSkipVerify ?? /^(?:1|t|true)$/i.test(skips ?? ''),
+    skipsVerification: flags.tlsSkipVerify ?? isTrue(skips),
     namespace:
       flags.namespace ??
       (env['BAO_NAMESPACE'] || env['VAULT_NAMESPACE'] || env['STRONGROOM_NAMESPACE'] || undefined),

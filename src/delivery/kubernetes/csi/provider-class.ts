@@ -1,10 +1,10 @@
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { StrongroomError, schemaFault } from '../../../lib/index.ts';
+import { isTrue, StrongroomError, schemaFault } from '../../../lib/index.ts';
 
 const flag = z
   .union([z.boolean(), z.string()])
-  .transform((value) => value === true || /^(?:1|t|true)$/i.test(String(value)))
+  .transform((value) => isTrue(String(value)))
   .default(false);
 const mode = z
   .union([z.number().int(), z.string().regex(/^[0-7]{1,4}$/, 'is not a file mode')])

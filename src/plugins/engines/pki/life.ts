@@ -1,3 +1,4 @@
+import { goDuration } from '../../../lib/index.ts';
 import { lifeTimes, type MountRef } from '../../../vault/index.ts';
 import { refused } from './errors.ts';
 import type { Issuer } from './issuers.ts';
@@ -101,7 +102,7 @@ function endOf(
     warnings: [
       ...(wantedEndMs > endMs
         ? [
-            `The certificate's TTL is capped at ${hours(lastMs - nowMs)}, instead of the requested ${hours(wantedEndMs - nowMs)}`,
+            `The certificate's TTL is capped at ${goDuration(wholeSeconds(lastMs - nowMs))}, instead of the requested ${goDuration(wholeSeconds(wantedEndMs - nowMs))}`,
           ]
         : []),
       ...(isLate && endMs > nowMs + maxMs ? [EXCEEDS] : []),
@@ -152,9 +153,3 @@ export function moment(text: string, field: string): number {
 
 const rfc3339 = (ms: number) => new Date(ms).toISOString().replace(/\.\d+/, '');
 const wholeSeconds = (ms: number) => Math.floor(ms / 1000) * 1000;
-
-/** Formats a duration like Go. */
-function hours(ms: number): string {
-  const seconds = Math.floor(ms / 1000);
-  return `${Math.floor(seconds / 3600)}h${Math.floor((seconds % 3600) / 60)}m${seconds % 60}s`;
-}

@@ -1,4 +1,4 @@
-import { invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import { durationMs, invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import type { KnownIdentity } from '../../../vault/records/index.ts';
 
 export type Claims = Readonly<Record<string, unknown>>;
@@ -130,8 +130,6 @@ function of(
   return Object.hasOwn(texts, name) ? texts[name] : '';
 }
 
-const UNITS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400 };
-
 const TIME = /^time\.now(?:\.(plus|minus)\.(\d{1,9}|(?:\d{1,9}[smhd])+))?$/;
 
 /** Returns a time in seconds, like all times in tokens. */
@@ -139,9 +137,7 @@ function timeOf(words: string, nowMs: number): number | undefined {
   const found = TIME.exec(words);
   if (found === null) return undefined;
   const [, sign, amounts = ''] = found;
-  let seconds = 0;
-  for (const [, amount, unit = 's'] of amounts.matchAll(/(\d+)([smhd])?/g))
-    seconds += Number(amount) * (UNITS[unit] ?? 1);
+  const seconds = (durationMs(amounts) ?? 0) / 1000;
   return Math.floor(nowMs / 1000) + (sign === 'minus' ? -seconds : seconds);
 }
 

@@ -2,7 +2,7 @@
  * Rules about parameters are written for the JSON that Vault's clients send, but they are checked against the
  * operation's message, so that HTTP and gRPC get the same decision. This file translates between the two.
  */
-import { isPayload, jsonObjectIn, type Payload } from '../../../lib/index.ts';
+import { booleanIn, isPayload, jsonObjectIn, type Payload } from '../../../lib/index.ts';
 import {
   type DeclaredParameters,
   durationValues,
@@ -201,8 +201,7 @@ function policyText(text: string): string {
 
 /** Clients may write flags as Go does: "1", "t" and "TRUE" all mean true. */
 function flagText(text: string): string {
-  if (/^(?:1|t|true)$/i.test(text)) return 'true';
-  return /^(?:0|f|false)$/i.test(text) ? 'false' : text;
+  return String(booleanIn(text) ?? text);
 }
 
 function isDefault(value: unknown): boolean {

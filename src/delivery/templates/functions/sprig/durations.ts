@@ -1,14 +1,7 @@
-const UNITS_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-};
-const PART = /(\d+\.?\d*|\.\d+)(ns|us|µs|ms|s|m|h)/g;
-const DAY_MS = 24 * 3_600_000;
+import { DAY_MS, goDuration, sumOfUnitsMs } from '../../../../lib/index.ts';
+
+/** Go's syntax, which has no days, and allows ".5s". */
+const PART = /(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|ms|s|m|h)/g;
 const STEPS: readonly (readonly [ms: number, unit: string])[] = [
   [365 * DAY_MS, 'y'],
   [30 * DAY_MS, 'mo'],
@@ -23,19 +16,14 @@ export function durationOf(text: string): number | undefined {
   const plain = text.replace(/^[-+]/, '');
   if (plain === '0') return 0;
   if (plain === '' || plain.replace(PART, '') !== '') return undefined;
-  const sum = Array.from(plain.matchAll(PART)).reduce(
-    (all, [, count = '0', unit = 's']) => all + Number(count) * (UNITS_MS[unit] ?? 0),
-    0,
-  );
+  const sum = sumOfUnitsMs(plain);
   return text.startsWith('-') ? -sum : sum;
 }
 
 /** Formats a duration like Go: "1h2m3s". */
 export function durationText(seconds: number): string {
   const sign = seconds < 0 ? '-' : '';
-  const all = Math.abs(Math.trunc(seconds));
-  const [hours, minutes, rest] = [Math.floor(all / 3_600), Math.floor(all / 60) % 60, all % 60];
-  return `${sign}${hours > 0 ? `${hours}h` : ''}${all >= 60 ? `${minutes}m` : ''}${rest}s`;
+  return sign + goDuration(Math.abs(Math.trunc(seconds)) * 1_000);
 }
 
 /** Formats a duration in its largest unit: "3d". */

@@ -1,3 +1,4 @@
+import { vaultDuration } from '../../../../lib/index.ts';
 import type { MessageOf, MessageSpec } from '../../../../vault/index.ts';
 import { pkiSetting } from '../pki-setting.ts';
 
@@ -5,14 +6,7 @@ const HOUR_MS = 3_600_000;
 
 /** Formats a duration like "72h" or "1m30s". */
 export function shortDuration(_seconds: unknown, _answer: unknown, ms?: number) {
-  if (ms === undefined) return undefined;
-  const seconds = Math.round(ms / 1000);
-  const parts = [
-    [Math.floor(seconds / 3600), 'h'],
-    [Math.floor((seconds % 3600) / 60), 'm'],
-    [seconds % 60, 's'],
-  ] as const;
-  return parts.map(([value, unit]) => (value === 0 ? '' : `${value}${unit}`)).join('') || '0s';
+  return ms === undefined ? undefined : vaultDuration(Math.round(ms / 1000));
 }
 
 const duration = (about: string) => ({ type: 'uint64', toHttp: shortDuration, about }) as const;
