@@ -23,6 +23,8 @@ const mayImport = {
   ],
   'formats/go-template': ['lib'],
   'formats/hcl': ['lib'],
+  // Not in lib/, which every command loads at its start.
+  'formats/base32': [],
   'formats/leak-scanner': ['lib'],
   'delivery/masking': [],
   // Also read by the console, so it uses nothing of Node.
@@ -69,10 +71,11 @@ const mayImport = {
     'outbound/egress',
     'lib',
   ],
-  seal: ['hsm', 'seal/kms', 'barrier', 'lib', 'lib/telemetry'],
+  seal: ['formats/base32', 'hsm', 'seal/kms', 'barrier', 'lib', 'lib/telemetry'],
   // The auditor's part: nothing but this is needed to check a transcript.
   'seal/ceremony/transcript': ['formats/x509', 'lib'],
   'seal/ceremony': [
+    'formats/base32',
     'seal/ceremony/transcript',
     'formats/key-pairs',
     'formats/x509',
@@ -95,6 +98,7 @@ const mayImport = {
     'lib/telemetry',
   ],
   vault: [
+    'formats/base32',
     'outbound/reach',
     'replication/regions',
     'store',
@@ -109,6 +113,7 @@ const mayImport = {
   ],
   // Nothing in vault/ needs them: the core decides about requests in the same way without its features.
   'plugins/features': [
+    'formats/base32',
     'formats/key-pairs',
     'vault',
     'outbound/aws',
@@ -144,6 +149,7 @@ const mayImport = {
   // The host of external plug-ins needs as much of the core as features do.
   'plugins/external': ['vault', 'formats/x509', 'lib/jobs', 'lib', 'lib/wire', 'lib/telemetry'],
   'plugins/engines': [
+    'formats/base32',
     'formats/database-setup',
     'plugins/external',
     'plugins/account-rotation',

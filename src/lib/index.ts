@@ -7,7 +7,6 @@ export {
 } from './address-group.ts';
 export { answerHalfOpen } from './answer-half-open.ts';
 export { type Backoff, backoffMs, spreadBackoffMs } from './backoff.ts';
-export { base32, fromBase32 } from './base32.ts';
 export { bytesOfBase64 } from './base64.ts';
 export { blankFault, readCaFile, refuseEmptyCa } from './blank-file.ts';
 export { booleanIn, isTrue } from './boolean-text.ts';
@@ -127,8 +126,6 @@ export { oldestKeys } from './oldest-keys.ts';
 export {
   type CodeForm,
   codeOfStep,
-  otpKeyOfText,
-  otpKeyText,
   stepOfCode,
 } from './one-time-password.ts';
 export { Pacer, restMsFor } from './pacer.ts';

@@ -1,5 +1,4 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { base32nopad } from '@scure/base';
 
 /** How codes are computed from a key and the time (RFC 6238). */
 export interface CodeForm {
@@ -40,18 +39,4 @@ export function stepOfCode(
     if (isRight && step > at.lastStep) found ??= step;
   }
   return found;
-}
-
-/** The key as authenticator apps expect it (RFC 4648 6), without padding. */
-export function otpKeyText(key: Uint8Array): string {
-  return base32nopad.encode(key);
-}
-
-/** Decodes a base32 key (RFC 4648 6), also in groups and in lowercase; undefined if it is invalid. */
-export function otpKeyOfText(text: string): Uint8Array | undefined {
-  const letters = text.replace(/[\s-]/g, '').replace(/=+$/, '').toUpperCase();
-  if (!/^[A-Z2-7]{2,}$/.test(letters)) return undefined;
-  // Services also issue random letters as keys. Apps drop the bits that don't fill a byte, which the library would refuse.
-  const filled = letters.padEnd(Math.ceil(letters.length / 8) * 8, 'A');
-  return base32nopad.decode(filled).slice(0, Math.floor((letters.length * 5) / 8));
 }

@@ -1,9 +1,8 @@
 import { combine, split } from 'shamir-secret-sharing';
+import { base32, fromBase32 } from '../formats/base32/index.ts';
 import {
-  base32,
   concatBytes,
   equalBytes,
-  fromBase32,
   fromHex,
   hex,
   lengthPrefixed,

@@ -1,11 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import {
-  type CodeForm,
-  codeOfStep,
-  otpKeyOfText,
-  otpKeyText,
-  stepOfCode,
-} from '../../src/lib/one-time-password.ts';
+import { otpKeyOfText, otpKeyText } from '../../src/formats/base32/index.ts';
+import { type CodeForm, codeOfStep, stepOfCode } from '../../src/lib/one-time-password.ts';
 
 const form = (algorithm: CodeForm['algorithm'], digits: CodeForm['digits'] = 8): CodeForm => ({
   algorithm,

@@ -69,8 +69,8 @@ export const vaultFaults: readonly SeededFault[] = [
     patches: [
       {
         file: 'plugins/engines/kv/merge-patch',
-        search: 'merged(new Reader(target).object(), ',
-        replacement: 'merged(new Map([...new Reader(target).object()].slice(-12)), ',
+        search: 'merged(parsed(target), ',
+        replacement: 'merged(new Map([...parsed(target)].slice(-12)), ',
       },
     ],
     trials: [everyday('list-append')],

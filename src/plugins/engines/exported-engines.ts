@@ -1,5 +1,6 @@
+import { otpKeyText } from '../../formats/base32/index.ts';
 import { toPem } from '../../formats/x509/index.ts';
-import { otpKeyText, type Payload } from '../../lib/index.ts';
+import { type Payload } from '../../lib/index.ts';
 import {
   decodeRecord,
   type Exported,

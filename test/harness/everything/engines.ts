@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { codeOfStep, otpKeyOfText } from '../../../src/lib/index.ts';
+import { otpKeyOfText } from '../../../src/formats/base32/index.ts';
+import { codeOfStep } from '../../../src/lib/index.ts';
 import { base64, LONG, mount, type Thing } from './thing.ts';
 import type { Json, VaultApi } from './vault-api.ts';
 

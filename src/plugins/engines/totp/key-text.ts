@@ -1,4 +1,5 @@
-import { type CodeForm, otpKeyText } from '../../../lib/index.ts';
+import { otpKeyText } from '../../../formats/base32/index.ts';
+import { type CodeForm } from '../../../lib/index.ts';
 
 export interface DescribedKey {
   readonly issuer: string;

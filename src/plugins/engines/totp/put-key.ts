@@ -1,6 +1,7 @@
+import { otpKeyOfText } from '../../../formats/base32/index.ts';
 import { pngOf } from '../../../formats/png/index.ts';
 import { QR_BYTES_MAX, qrCodeOf } from '../../../formats/qr-code/index.ts';
-import { invalidRequest, otpKeyOfText } from '../../../lib/index.ts';
+import { invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
   type MessageOf,

@@ -1,4 +1,5 @@
-import { base32, type Random } from '../../../lib/index.ts';
+import { base32 } from '../../../formats/base32/index.ts';
+import { type Random } from '../../../lib/index.ts';
 import type { NamespaceRef } from '../../../vault/index.ts';
 import type { RefusedQuestion } from '../../../vault/policy/index.ts';
 

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { base32, concatBytes, fromBase32, plainLines, utf8Bytes } from '../../../lib/index.ts';
+import { base32, fromBase32 } from '../../../formats/base32/index.ts';
+import { concatBytes, plainLines, utf8Bytes } from '../../../lib/index.ts';
 
 /** The bytes in one line. With its checksum, a line has 32 characters in eight groups of four. */
 const LINE_BYTES = 18;

@@ -1,5 +1,7 @@
 /** Stores the second factors of another vault. Methods keep their ids, because clients send them with each code. */
-import { invalidRequest, otpKeyOfText } from '../../../lib/index.ts';
+
+import { otpKeyOfText } from '../../../formats/base32/index.ts';
+import { invalidRequest } from '../../../lib/index.ts';
 import {
   type FactorMethod,
   type FactorRule,

@@ -1,4 +1,5 @@
-import { otpKeyText, type Random } from '../../../lib/index.ts';
+import { otpKeyText } from '../../../formats/base32/index.ts';
+import { type Random } from '../../../lib/index.ts';
 import type { FactorMethod, FactorSecret } from './factor-records.ts';
 
 /** Creates a person's key, and its URL for the authenticator app, which shows `personName`. */

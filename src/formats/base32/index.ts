@@ -1,0 +1,1 @@
+export { base32, fromBase32, otpKeyOfText, otpKeyText } from './base32.ts';
