@@ -392,6 +392,7 @@ export { openStorageView, type SoundView } from './storage/storage-view.ts';
 export { SYSTEM_MOUNT } from './storage/system-record.ts';
 export { TransactionRunner } from './storage/transaction-runner.ts';
 export { UNREADABLE, unlessUnreadable } from './storage/unreadable.ts';
+export { NEW_DATA } from './tenants/byte-rule.ts';
 export { NEAR_SHARE } from './tenants/limit-events.ts';
 export { permissionDenied, TOKEN_KEY_LOCATION } from './tokens/authenticator.ts';
 export { checkNetworks, isWithin } from './tokens/bound-addresses.ts';

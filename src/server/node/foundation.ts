@@ -9,10 +9,8 @@ import {
 import { quietLogger } from '../../lib/telemetry/index.ts';
 import { LAST_COPY_ADVICE, type NodeId } from '../../raft/index.ts';
 import type { Store } from '../../store/index.ts';
-import { RestoreFence } from '../backups/restore/restore-fence.ts';
 import { hasExpired, type NodeTls } from '../cluster/certificates/index.ts';
 import { isolateSalvaged } from '../cluster/consensus/isolate-salvaged.ts';
-import type { RestoreFenceDeps } from '../cluster/consensus/participation.ts';
 import { startReplica } from '../cluster/consensus/replica.ts';
 import { restartPastFork } from '../cluster/consensus/restart-past-fork.ts';
 import { type ParticipationOptions, startVoter } from '../cluster/consensus/voter.ts';
@@ -22,7 +20,6 @@ import { IntegrityWatch } from '../cluster/integrity/integrity-watch.ts';
 import { openState } from '../cluster/integrity/open-state.ts';
 import { RebuildEnd } from '../cluster/integrity/rebuild-end.ts';
 import { openRebuildResponder } from '../cluster/integrity/rebuild-responder.ts';
-import { Witnesses } from '../cluster/integrity/witnesses.ts';
 import { KnownRecoveries } from '../cluster/lost-majority/known-recoveries.ts';
 import { NoticeExchange } from '../cluster/lost-majority/notice-exchange.ts';
 import { NoticeFile } from '../cluster/lost-majority/notice-file.ts';
@@ -38,10 +35,10 @@ import type { Identity } from '../cluster/records/identity.ts';
 import { MEMBER_RECORDS, Members } from '../cluster/records/members.ts';
 import { SystemRecords } from '../cluster/records/system-records.ts';
 import { OldPeers } from '../cluster/upgrades/old-peers.ts';
-import { guardedByDualControl } from '../keys/dual-control/guard.ts';
 import { SpaceWatch } from '../machine/data-directory/space-watch.ts';
 import { portGate } from '../machine/process/port-gate.ts';
 import type { NodeProcess } from './prepare-process.ts';
+import { openProposalChecks } from './proposal-checks.ts';
 
 const PREVIOUS_CONNECTIONS_MS = 30_000;
 
@@ -92,7 +89,7 @@ export async function openFoundation(
   await recoveries.resume();
   const parts = { ...state, recoveries, keys, probes, ...consensusAccess(state, oldPeers) };
   const notices = new NoticeExchange(parts);
-  const options = { ...parts, notices, openWitnesses: witnessesOf(state, integrity) };
+  const options = { ...parts, notices, openProposals: proposalsOf(state, integrity) };
   const rebuilding =
     opened.rebuilding ??
     (identity.kind === 'voter' ? await gapBeforeLog(dataDir, store.revision) : undefined);
@@ -111,7 +108,7 @@ export async function openFoundation(
   return { ...state, recoveries, notices, participation, integrity, space, probes, keys, stopped };
 }
 
-/** How a voter or replica reaches the others, and what guards its leadership and its proposals. */
+/** How a voter or replica reaches the others, and what guards its leadership. */
 function consensusAccess(
   { peers, members, identity, clock }: Needs<'peers' | 'members'>,
   oldPeers: OldPeers,
@@ -124,8 +121,6 @@ function consensusAccess(
       oldPeers.isCleared(node) ? members.peerAddressOf(node) : undefined,
     isCleared: (node: number) => oldPeers.isCleared(node),
     beforeLeading: () => clock.whenCompared(),
-    openFence: (deps: RestoreFenceDeps) =>
-      new RestoreFence({ ...deps, propose: guardedByDualControl(deps.store, deps.propose) }),
   };
 }
 
@@ -143,13 +138,12 @@ function openOldPeers(parts: Needs<'peers' | 'members'>): OldPeers {
   return new OldPeers({ ...parts, node: identity.node, links });
 }
 
-function witnessesOf(
-  { store, clock, log, late }: Platform & Needs<'store'>,
+function proposalsOf(
+  { clock, log, late }: Platform,
   { checks }: IntegrityWatch,
-): ParticipationOptions['openWitnesses'] {
-  return (commit, raft) =>
-    new Witnesses(commit, {
-      store,
+): ParticipationOptions['openProposals'] {
+  return (deps, raft) =>
+    openProposalChecks(deps, {
       raft,
       query: async (node, request, signal) =>
         late.exchange.ifSet()?.calls.request(node, request, signal),

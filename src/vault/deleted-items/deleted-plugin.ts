@@ -246,6 +246,7 @@ function purge(deps: DeletedDeps): Operation {
     summary: 'Destroys deleted items now',
     pathTemplate: 'sys/deleted/purge',
     capability: 'update',
+    onlyRemoves: true,
     needsSudo: () => true,
     request: {
       items: {

@@ -4,8 +4,8 @@ import { isOfMounts } from '../mounts/record-kinds.ts';
 import type { KeyRule, RecordAddress } from '../plugin/records/in-restore.ts';
 import { fingerprintsOf } from '../plugin/records/restore-rules.ts';
 import type { MountRef } from '../records/mount-record.ts';
-import type { CheckedTransaction, Touched } from '../storage/commit-check.ts';
 import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';
+import type { CheckedTransaction, Touched } from '../storage/key-check.ts';
 
 /** The changes that one transaction makes to the keys of one mount. Records that no key decrypts hold nothing. */
 export class KeyChanges {

@@ -24,7 +24,7 @@ import { type Deletion, waitingItem } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { type MountRef, mountRef } from '../records/mount-record.ts';
 import { systemKind } from '../records/record-areas.ts';
-import type { CheckedTransaction, CommitCheck, Touched } from '../storage/commit-check.ts';
+import type { CheckedTransaction, KeyCheck, Touched } from '../storage/key-check.ts';
 import type { RecordArea, StorageTransaction } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { DeletedItems } from './deleted-items.ts';
@@ -32,7 +32,7 @@ import { KeyChanges } from './key-changes.ts';
 
 type KeyRules = ReadonlyMap<number, KeyRule>;
 
-export class KeyWatch implements CommitCheck {
+export class KeyWatch implements KeyCheck {
   readonly #items: DeletedItems;
   readonly #random: Random;
   readonly #goingBack: () => GoingBack;
@@ -52,7 +52,7 @@ export class KeyWatch implements CommitCheck {
     this.#goingBack = goingBack;
   }
 
-  interestIn({ mount, kind, owner }: RecordArea): ReturnType<CommitCheck['interestIn']> {
+  interestIn({ mount, kind, owner }: RecordArea): ReturnType<KeyCheck['interestIn']> {
     if (kind === mountedKind.deletedKey) return 'note';
     if (mount === SYSTEM_MOUNT) {
       // The earlier keys of a managed key's name are deleted with it.

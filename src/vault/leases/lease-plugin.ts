@@ -119,6 +119,7 @@ function tidy({ wake }: LeaseDeps): Operation {
     summary: 'Removes expired leases now; this also happens automatically',
     pathTemplate: 'sys/leases/tidy',
     capability: 'update',
+    onlyRemoves: true,
     http: { responseForm: 'begun' },
     request: messages.tidyRequest,
     response: messages.changeResponse,

@@ -59,6 +59,7 @@ export function sweepOperation(
     summary: 'Compares accounts with leases; `remove` deletes those that lack a counterpart',
     pathTemplate: '{mount}/sweep',
     capability: 'update',
+    onlyRemoves: true,
     engine,
     request: {
       mount: { type: 'string', max: 512, about: 'Where the engine is mounted' },

@@ -87,6 +87,7 @@ function mountOperation(
     summary,
     pathTemplate: `${policyPaths[kind]}/{path}`,
     capability: 'update',
+    queue: 'mounts',
     addsData: true,
     setting: {
       ...(kind === 'auth' && { referredBy: 'accessor' }),

@@ -21,6 +21,7 @@ export function remountOperations(): readonly Operation[] {
       summary: 'Moves an engine or auth method with its data to another path',
       pathTemplate: 'sys/remount',
       capability: 'update',
+      queue: 'mounts',
       needsSudo: () => true,
       request: messages.remountRequest,
       response: messages.remountResponse,

@@ -74,6 +74,7 @@ export function changeOperations(): readonly Operation[] {
       http: { alsoAt: [`${LOCK}/lock`] },
       policyPath: (request) => policyPathOf('lock', request.path),
       capability: 'update',
+      onlyRemoves: true,
       limitsGrowth: false,
       request: { path },
       response: { revision, unlockKey },

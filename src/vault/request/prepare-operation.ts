@@ -11,9 +11,9 @@ import { resolveRequest } from './resolve-request.ts';
 import { type AllowedRequest, runsOnLeader } from './resolved-request.ts';
 import { holdDuringJump } from './routing/hold-during-jump.ts';
 import { runWithRecheck } from './routing/recheck.ts';
+import { mayIssueHere } from './routing/unchecked-state.ts';
 import { prepareLocalWrite } from './writes/local-writes.ts';
 import { runAudited } from './writes/run-audited.ts';
-import { mayIssueHere } from './writes/unchecked-state.ts';
 
 const LINEARIZABLE: Consistency = { kind: 'linearizable' };
 const EVENTUAL: Consistency = { kind: 'eventual' };

@@ -1,8 +1,8 @@
 import type { Barrier, Location } from '../../barrier/index.ts';
 import { type Requester } from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
-import type { CommitCheck } from './commit-check.ts';
 import type { OnDamagedName } from './damaged-names.ts';
+import type { KeyCheck } from './key-check.ts';
 import type { RecordCache } from './record-cache.ts';
 import { type OpenTransaction, openStorageTransaction } from './storage-transaction.ts';
 import { openStorageView, type SoundView } from './storage-view.ts';
@@ -28,7 +28,7 @@ export function storageAccess(
   store: Pick<Store, 'view' | 'countedFolders'>,
   records: Pick<RecordCache, 'barrier'>,
   onDamagedName: OnDamagedName = () => {},
-  check?: CommitCheck,
+  check?: KeyCheck,
 ): StorageAccess {
   const watched = {
     view: () => store.view({ authorises: true }),

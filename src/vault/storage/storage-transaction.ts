@@ -16,8 +16,8 @@ import type {
   View,
 } from '../../store/index.ts';
 import { ListingPage, storedChildren } from './children.ts';
-import type { CommitCheck, NestedRunner, Touched } from './commit-check.ts';
 import { listedPastDamage, type OnDamagedName, unlessDamagedName } from './damaged-names.ts';
+import type { KeyCheck, NestedRunner, Touched } from './key-check.ts';
 import { KeyMap } from './key-map.ts';
 import { PendingWrites } from './pending-writes.ts';
 import {
@@ -40,17 +40,14 @@ const LOCATIONS_MAX = 4;
 
 /** A storage transaction with the function that only the vault uses. Handlers see a `StorageTransaction`. */
 export interface OpenTransaction extends StorageTransaction {
-  /** Runs the `CommitCheck`, after the last write. Await the result if there is one. */
+  /** Runs the `KeyCheck`, after the last write. Await the result if there is one. */
   check(runner: NestedRunner, signal: Cancellation): Promise<void> | undefined;
   /** Returns the transaction to propose. The open transaction can continue, and this can be called again. */
   toTransaction(requestId?: Uint8Array, receipt?: Uint8Array): Transaction;
 }
 
 /** Reads through `view` and collects writes. Nothing is written until the result of `toTransaction` is proposed. */
-export function openStorageTransaction(
-  options: StorageOptions,
-  check?: CommitCheck,
-): OpenTransaction {
+export function openStorageTransaction(options: StorageOptions, check?: KeyCheck): OpenTransaction {
   return new SealedTransaction(options, check);
 }
 
@@ -75,13 +72,13 @@ class SealedTransaction implements OpenTransaction {
   /** The namespace whose keys were remembered last. */
   #keysOf: Uuid | undefined;
   #effects: readonly Effect[] | undefined;
-  readonly #check: CommitCheck | undefined;
+  readonly #check: KeyCheck | undefined;
   #touched: Touched[] | undefined;
   #needsCheck = false;
 
   constructor(
     { view, barrier, requester, onDamagedName = () => {} }: StorageOptions,
-    check?: CommitCheck,
+    check?: KeyCheck,
   ) {
     this.#check = check;
     this.#view = view;

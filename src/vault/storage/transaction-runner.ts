@@ -17,19 +17,27 @@ export const ATTEMPTS_MAX = 16;
 
 export interface RunOptions<T> extends Requester {
   readonly signal: Cancellation;
-  /** Runs last before the transaction is proposed, and throws to refuse it. */
-  readonly reauthorise?: (() => Promise<void> | undefined) | undefined;
   readonly requestId?: Uint8Array | undefined;
   /** The stored answer for retries with this request id. */
   readonly receipt?: ((result: T) => Uint8Array) | undefined;
-  /** Checks the finished transaction before it is proposed, and throws to refuse it. Its result runs after a conflict. */
-  readonly admit?: ((transaction: Transaction) => (() => void) | undefined) | undefined;
-  /** Like `admit`, but its result runs as soon as the commit has any outcome. */
-  readonly reserve?: ((transaction: Transaction) => () => void) | undefined;
-  /** Runs instead of the commit if there is nothing to write, because a missing record may be the reason. */
-  readonly confirm?:
-    | ((transaction: Transaction, signal: Cancellation) => Promise<void> | undefined)
-    | undefined;
+  /** Absent for background jobs. */
+  readonly checks?: TransactionChecks | undefined;
+}
+
+/** Called in this order in each attempt. Each throws to refuse the transaction. See `request/writes/commit-checks.ts`. */
+export interface TransactionChecks {
+  beforeWork(storage: StorageTransaction): void;
+  /** Await the result if there is one. @param isEmpty nothing will be proposed. */
+  afterWork(transaction: Transaction, isEmpty: boolean): Promise<void> | undefined;
+  /** Counts the transaction against limits, immediately before it is proposed. */
+  reserve(transaction: Transaction): Reservation | undefined;
+}
+
+export interface Reservation {
+  /** Runs as soon as the commit has any outcome. */
+  readonly release: (() => void) | undefined;
+  /** Runs after a conflict, because nothing was stored. */
+  readonly refund?: (() => void) | undefined;
 }
 
 export type RunOutcome<T> =
@@ -107,12 +115,14 @@ export class TransactionRunner {
     work: (storage: StorageTransaction) => T | Promise<T>,
     options: RunOptions<T>,
   ): Promise<RunOutcome<T> | Extract<TransactionResult, { kind: 'conflict' }>> {
+    const { checks } = options;
     throwIfAborted(options.signal);
     const storage = this.#storage.transaction(options);
     let result: T;
     let transaction: Transaction;
     const readAt = storage.revision;
     try {
+      checks?.beforeWork(storage);
       const pending = work(storage);
       result = pending instanceof Promise ? await pending : pending;
       const checking = storage.check(this, options.signal);
@@ -122,20 +132,16 @@ export class TransactionRunner {
       // Closed before waiting for the commit, because an open view keeps old data in memory.
       storage[Symbol.dispose]();
     }
-    if (transaction.writes.length === 0 && transaction.requestId === undefined) {
-      await options.confirm?.(transaction, options.signal);
-      return { kind: 'done', result, revision: readAt, isUncommitted: true };
-    }
-    const authorising = options.reauthorise?.();
-    if (authorising !== undefined) await authorising;
-    const release = options.reserve?.(transaction);
-    let refund: (() => void) | undefined;
+    const isEmpty = transaction.writes.length === 0 && transaction.requestId === undefined;
+    const confirming = checks?.afterWork(transaction, isEmpty);
+    if (confirming !== undefined) await confirming;
+    if (isEmpty) return { kind: 'done', result, revision: readAt, isUncommitted: true };
+    const reservation = checks?.reserve(transaction);
     let outcome: TransactionResult;
     try {
-      refund = options.admit?.(transaction);
       outcome = await this.#commit(transaction, options.signal);
     } finally {
-      release?.();
+      reservation?.release?.();
     }
     switch (outcome.kind) {
       case 'committed':
@@ -143,7 +149,7 @@ export class TransactionRunner {
           ? { kind: 'replayed', revision: outcome.revision, receipt: outcome.receipt }
           : { kind: 'done', result, revision: outcome.revision };
       case 'conflict':
-        refund?.();
+        reservation?.refund?.();
         return outcome;
       default:
         return unreachable(outcome);

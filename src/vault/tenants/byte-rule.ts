@@ -1,5 +1,4 @@
 import type { Operation } from '../plugin/operations/define-operation.ts';
-import { isRemoval } from './is-removal.ts';
 
 const RESERVE = { share: 0.1, bytesMin: 1024 * 1024 } as const;
 
@@ -16,17 +15,22 @@ export interface ByteRule {
 /** For new data, such as a secret or a role. */
 export const NEW_DATA: ByteRule = { reserves: 0, isCheckedFirst: false };
 
-export function byteRuleOf(operation: Operation): ByteRule {
-  const { addsData, capability, engine, limitsGrowth, name, run } = operation;
-  const isFree = { reserves: Number.POSITIVE_INFINITY, isCheckedFirst: false };
+/** For a transaction whose bytes are never refused. The numbers of mounts, tokens and leases still apply. */
+export const ANY_BYTES: ByteRule = { reserves: Number.POSITIVE_INFINITY, isCheckedFirst: false };
+
+/** The rule for an operation; undefined if no limit applies to it. */
+export function byteRuleOf(operation: Operation): ByteRule | undefined {
+  const { addsData, capability, engine, limitsGrowth, name, onlyRemoves, run } = operation;
   // An engine may store what it revokes, such as a certificate that it has never seen, so even that has a bound.
-  if (isRemoval(operation))
-    return engine === undefined || capability === 'delete' ? isFree : { ...isFree, reserves: 10 };
+  if (onlyRemoves)
+    return engine === undefined || capability === 'delete'
+      ? undefined
+      : { reserves: 10, isCheckedFirst: false };
   const isCheckedFirst = run.kind === 'procedure' && !limitsGrowth;
   if (name === 'namespace.create') return { reserves: 0, isCheckedFirst, isCheckedAgain: true };
   // A response is wrapped after its request has run, and would be lost.
   if (addsData && name !== 'wrapping.wrap') return { reserves: 0, isCheckedFirst };
-  if (capability === 'read' || capability === 'list') return isFree;
+  if (capability === 'read' || capability === 'list') return ANY_BYTES;
   // Logins, renewals and changes of policies get the reserve, so that a full tenant can still read, and end access.
   return { reserves: 1, isCheckedFirst };
 }

@@ -15,7 +15,6 @@ import { overLimit, type TenantProfiles, tenantProfilesKind } from '../records/t
 import type { RecordCache } from '../storage/record-cache.ts';
 import { unlessUnreadable } from '../storage/unreadable.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
-import { isRemoval } from './is-removal.ts';
 import type { LimitEvents } from './limit-events.ts';
 
 const SECOND_MS = 1_000;
@@ -87,7 +86,7 @@ export class RequestLimits {
     const tenant = tenantOf(namespace);
     noteRequestOf(tenant, profile !== undefined);
     if (!profile?.maxRequestsPerSecond || request.isCounted === true) return undefined;
-    if (isRemoval(operation) || this.#paced.has(request.signal)) return undefined;
+    if (operation.onlyRemoves || this.#paced.has(request.signal)) return undefined;
     this.#paced.add(request.signal);
     return burstDelayOf(tenant, profile.maxRequestsPerSecond);
   }
@@ -191,5 +190,5 @@ function isOpen({ access, run }: Operation): boolean {
 function purposeOf(operation: Operation, { remoteAddress }: VaultRequest): string {
   if (isOpen(operation)) return addressGroupOfPeer(remoteAddress);
   if (operation.name === 'cluster.discover') return 'discovery';
-  return isRemoval(operation) ? 'removal' : 'token';
+  return operation.onlyRemoves ? 'removal' : 'token';
 }

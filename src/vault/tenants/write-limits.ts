@@ -1,32 +1,25 @@
 /**
- * Holds tenants to the limits on what they store. It measures each transaction before it is proposed, whichever
+ * Holds tenants to the limits on what they store. It judges the size of each transaction before it is proposed, whichever
  * operation has built it, so no feature has to know about profiles.
  *
  * The sizes come from the applied state, and transactions that are still in the log are added to them. They decide only
  * whether a request is refused, and never how an entry is applied.
  */
-import type { Store, Transaction, View, Write } from '../../store/index.ts';
+import type { Store } from '../../store/index.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import { type NamespaceRef, tenantOf } from '../records/namespace-record.ts';
 import { decodeRecord } from '../records/record-areas.ts';
-import { isOfTenant, sizeClass, storedFolders } from '../records/stored-folders.ts';
 import { isListed, overLimit, type TenantProfile } from '../records/tenant-profile.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
-import { byteRuleOf, NEW_DATA, reserveBytes } from './byte-rule.ts';
-import { isRemoval } from './is-removal.ts';
+import type { TransactionChecks } from '../storage/transaction-runner.ts';
+import { type ByteRule, byteRuleOf, reserveBytes } from './byte-rule.ts';
 import type { LimitEvents } from './limit-events.ts';
-import {
-  type Amounts,
-  isNamespaceRecord,
-  type TenantGroups,
-  type TenantSizes,
-} from './tenant-sizes.ts';
+import type { Amounts, TenantGroups, TenantSizes } from './tenant-sizes.ts';
+import { type Growth, isMark, TransactionSize } from './transaction-size.ts';
 
-/** A mark makes existing records grow by at most this much, which is enough for a counter, or to disable something. */
-const MARK_BYTES_MAX = 256;
 /** Above this share of a limit, transactions are measured exactly. */
 const EXACT_SHARE = 0.9;
 const FREE_SPACE =
@@ -45,7 +38,7 @@ const REFUSED = {
 } as const;
 
 /** Checks a transaction, and counts it until its result is called. @throws StrongroomError `namespace.over-limit` */
-export type Reserve = (transaction: Transaction) => () => void;
+export type Reserve = (size: TransactionSize) => () => void;
 
 interface LimitDeps {
   readonly backend: { readonly store: Store };
@@ -77,12 +70,27 @@ export class WriteLimits {
 
   /**
    * Returns the check for the transactions of a request; undefined if no profile limits it.
-   * @param operation undefined for the writes of an external plug-in, which may belong to no request.
    * @throws StrongroomError `namespace.over-limit` for a procedure that must not start.
    */
-  of(
-    operation: Operation | undefined,
+  of(operation: Operation, namespace: NamespaceRef): Reserve | Promise<Reserve> | undefined {
+    return this.#limit(namespace, operation);
+  }
+
+  /** The same for a transaction that is not run by a request's handler, such as the write of an external plug-in. */
+  async checksOf(namespace: NamespaceRef, rule: ByteRule): Promise<TransactionChecks | undefined> {
+    const limit = await this.#limit(namespace, rule);
+    if (limit === undefined) return undefined;
+    const { store } = this.#deps.backend;
+    return {
+      beforeWork: () => {},
+      afterWork: () => undefined,
+      reserve: (transaction) => ({ release: limit(new TransactionSize(store, transaction)) }),
+    };
+  }
+
+  #limit(
     namespace: NamespaceRef,
+    by: Operation | ByteRule,
   ): Reserve | Promise<Reserve> | undefined {
     const { profile } = namespace;
     if (profile === undefined) {
@@ -90,37 +98,35 @@ export class WriteLimits {
       if (this.#excess.size > 0) this.#excess.delete(tenantOf(namespace));
       return undefined;
     }
-    const { reserves, isCheckedFirst, isCheckedAgain } = operation
-      ? byteRuleOf(operation)
-      : NEW_DATA;
-    // Removals add nothing that is counted.
-    if (reserves === Infinity && operation && isRemoval(operation)) return undefined;
+    const rule = 'reserves' in by ? by : byteRuleOf(by);
+    if (rule === undefined) return undefined;
+    const { reserves, isCheckedFirst, isCheckedAgain } = rule;
     const tenant = tenantOf(namespace);
     const reserveIn = (groups: TenantGroups): Reserve => {
       const budget = { tenant, profile, groups, reserves };
-      if (!isCheckedFirst) return (transaction) => this.#reserve(transaction, budget);
+      if (!isCheckedFirst) return (size) => this.#reserve(size, budget);
       const { bytes } = this.#usedBy(budget);
       if (bytes >= this.#bytesMax(budget, reserves, bytes))
         throw this.#refused(profile, 'maxBytes');
-      if (isCheckedAgain) return (transaction) => this.#reserve(transaction, budget);
+      if (isCheckedAgain) return (size) => this.#reserve(size, budget);
       // Its lease is stored before anything happens elsewhere, so counts are still checked.
-      return (transaction) => this.#reserve(transaction, { ...budget, reserves: Infinity });
+      return (size) => this.#reserve(size, { ...budget, reserves: Infinity });
     };
     const groups = this.#deps.sizes.groupsOf(this.#deps.namespaces.resolve(tenant));
     return groups instanceof Promise ? groups.then(reserveIn) : reserveIn(groups);
   }
 
-  #reserve({ writes }: Transaction, budget: Budget): () => void {
+  #reserve(size: TransactionSize, budget: Budget): () => void {
     const { profile } = budget;
     const used = this.#usedBy(budget);
     // Far from a limit, every record is taken for a new one, so the records that are replaced need not be read.
-    let added = growthOf(writes);
+    let added = size.atMost().tenant;
     const share = fullestShare(profile, used, added);
     this.#deps.events.used(budget.tenant, share);
     if (share > EXACT_SHARE || added.mounts > 0) {
-      using view = this.#deps.backend.store.view();
-      added = growthOf(writes, view);
-      if (added.mounts > 0) this.#requireTypes(writes, view, profile);
+      const exact = size.exact();
+      added = exact.tenant;
+      if (added.mounts > 0) this.#requireTypes(exact, profile);
       this.#requireFit(budget, used, added);
     } else this.#excess.delete(budget.tenant);
     const proposed = this.#proposed.get(budget.tenant) ?? new Set();
@@ -140,16 +146,19 @@ export class WriteLimits {
     return used;
   }
 
-  #requireFit(budget: Budget, used: Amounts, added: Growth): void {
+  #requireFit(budget: Budget, used: Amounts, added: Growth['tenant']): void {
     const { profile } = budget;
     for (const { amount, limit } of COUNTS) {
       const max = profile[limit];
       if (max > 0 && added[amount] > 0 && used[amount] + added[amount] > max)
         throw this.#refused(profile, limit);
     }
-    const isMark = added.records <= 0 && added.bytes <= MARK_BYTES_MAX;
     // Marks have a reserve of their own, so that they still fit when logins have used up the first.
-    const bytesMax = this.#bytesMax(budget, Math.max(budget.reserves, isMark ? 2 : 0), used.bytes);
+    const bytesMax = this.#bytesMax(
+      budget,
+      Math.max(budget.reserves, isMark(added) ? 2 : 0),
+      used.bytes,
+    );
     if (added.bytes > 0 && used.bytes + added.bytes > bytesMax)
       throw this.#refused(profile, 'maxBytes');
   }
@@ -173,12 +182,9 @@ export class WriteLimits {
   }
 
   /** Covers every way in which a tenant gets a mount: enabling, undeleting and importing. */
-  #requireTypes(writes: readonly Write[], view: View, profile: TenantProfile): void {
+  #requireTypes({ newMounts }: Growth, profile: TenantProfile): void {
     const barrier = this.#deps.records.barrier();
-    for (const write of writes) {
-      if (write.kind !== 'put' || storedFolders.sizeClassOf(write.key) !== sizeClass.mounts)
-        continue;
-      if (view.get(write.key) !== undefined) continue;
+    for (const write of newMounts) {
       const location = barrier.openLocation(write.key);
       const type = this.#typeOf(
         decodeRecord<MountRecord>(barrier.openValue(location, write.value)),
@@ -205,26 +211,4 @@ function fullestShare(profile: TenantProfile, used: Amounts, added: Amounts): nu
     if (profile[limit] > 0)
       share = Math.max(share, (used[amount] + added[amount]) / profile[limit]);
   return share;
-}
-
-type Growth = Amounts & { records: number };
-
-/**
- * Returns how much the writes increase a tenant's usage.
- * @param view is used to subtract the records that they replace. Without it, every record counts as new.
- */
-function growthOf(writes: readonly Write[], view?: View): Growth {
-  const added = { bytes: 0, mounts: 0, tokens: 0, leases: 0, records: 0 };
-  for (const write of writes) {
-    if (write.kind !== 'put' && write.kind !== 'delete') continue;
-    if (!isOfTenant(write.key) && !isNamespaceRecord(write.key)) continue;
-    const stored = view?.get(write.key)?.value;
-    const value = write.kind === 'put' ? write.value : undefined;
-    const records = Number(value !== undefined) - Number(stored !== undefined);
-    added.records += records;
-    added.bytes += records * write.key.length + (value?.length ?? 0) - (stored?.length ?? 0);
-    const kind = storedFolders.sizeClassOf(write.key);
-    for (const { amount } of COUNTS) if (kind === sizeClass[amount]) added[amount] += records;
-  }
-  return added;
 }

@@ -2,14 +2,14 @@ import { X509Certificate } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { deferred, type Payload } from '../../../src/lib/index.ts';
 import { approle, userpass } from '../../../src/plugins/auth/index.ts';
 import { kv1Engine, pkiEngine, transitEngine } from '../../../src/plugins/engines/index.ts';
 import { allOperations } from '../../../src/server/plugins.ts';
 import { managedKeys, noHsms } from '../../../src/vault/index.ts';
-import { isRemoval } from '../../../src/vault/tenants/is-removal.ts';
 import { AccountFolder, accounts } from '../../harness/accounts.ts';
+import { codeAt, keyIn } from '../../harness/second-factor.ts';
 import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 
 const OVER = 'namespace.over-limit';
@@ -110,6 +110,34 @@ describe('stored bytes', () => {
     expect(await t.codeOf('token.revoke', { token })).toBe('ok');
     expect(await t.codeOf('namespace.unmount', { path: 'kv' })).toBe('ok');
     expect(await v.codeOf('kv.put', { ...secret('b', 60_000), mount: 'secret' })).toBe('ok');
+  });
+
+  it('can be deleted while both the tenant and the disk are full', async () => {
+    const t = await tenantWith({ maxBytes: 100_000 });
+    const stored = { mount: 'kv', path: 'a' };
+    await t.call('kv.put', secret('a', 60_000));
+    const { token } = await t.call('token.create', {});
+    await v.call('tenant.putProfile', { name: t.name, maxBytes: 1 });
+    v.set.hasRoom = false;
+    onTestFinished(() => {
+      v.set.hasRoom = true;
+    });
+    expect(await t.codeOf('kv.put', secret('b', 10))).toBe('store.disk-full');
+    expect(await t.codeOf('token.revoke', { token })).toBe('ok');
+    expect(await t.codeOf('kv.deleteVersions', { ...stored, versions: [1] })).toBe('ok');
+    expect(await t.codeOf('kv.destroy', { ...stored, versions: [1] })).toBe('ok');
+    expect(await t.codeOf('kv.deleteMetadata', stored)).toBe('ok');
+    expect(await t.codeOf('namespace.unmount', { path: 'kv' })).toBe('ok');
+  });
+
+  it('do not include a write that the disk guard has refused', async () => {
+    const t = await tenantWith({ maxBytes: 100_000 });
+    v.set.hasRoom = false;
+    const policy = `# ${'x'.repeat(60_000)}\n${ALL}`;
+    const code = await t.codeOf('policy.put', { name: 'large', policy });
+    v.set.hasRoom = true;
+    expect(code).toBe('store.disk-full');
+    expect(await t.codeOf('kv.put', secret('a', 60_000))).toBe('ok');
   });
 
   it('include child namespaces, and deleted mounts and namespaces until they are purged', async () => {
@@ -241,6 +269,24 @@ describe('counts', () => {
     await expect.poll(later).toBe('ok');
   });
 
+  it('of tokens cover a login with a second factor', async () => {
+    const t = await tenantWith({ maxTokens: 2 });
+    const anonymous = { namespace: t.name, token: undefined };
+    const user = { mount: 'userpass', user: 'ana', password: 'a long password' };
+    await t.call('namespace.enableAuth', { path: 'userpass', type: 'userpass' });
+    await t.call('userpass.putUser', user);
+    const { entityId } = await v.call('userpass.login', user, anonymous);
+    const { id } = await t.call('mfa.putMethod', { name: 'app', issuer: 'Shop' });
+    const { url } = await t.call('mfa.adminGenerate', { methodId: id, entityId });
+    await t.call('mfa.putRule', { name: 'all', methodIds: [id], types: ['userpass'] });
+    const { mfaRequestId } = await v.call('userpass.login', user, anonymous);
+    const codes = { [id]: codeAt(keyIn(url), v.clock.nowMs) };
+    const validate = () => v.codeOf('mfa.validate', { requestId: mfaRequestId, codes }, anonymous);
+    expect(await validate()).toBe(OVER);
+    await v.call('tenant.putProfile', { name: t.name, maxTokens: 3 });
+    expect(await validate()).toBe('ok');
+  });
+
   it('of leases refuse one before its account is created', async () => {
     const t = await tenantWith({ maxLeases: 1 });
     await t.call('namespace.mount', { path: 'db', type: 'accounts' });
@@ -362,7 +408,7 @@ describe('the rate of requests', () => {
 
   it('takes these operations for revocations and deletions, besides those with the capability delete', () => {
     const removals = [...allOperations().values()].filter(
-      (one) => isRemoval(one) && one.capability !== 'delete',
+      (one) => one.onlyRemoves && one.capability !== 'delete',
     );
     expect(removals.map(({ name }) => name).sort()).toMatchInlineSnapshot(`
       [
@@ -372,8 +418,6 @@ describe('the rate of requests', () => {
         "approle.tidySecretIds",
         "awscredentials.sweep",
         "azurecredentials.sweep",
-        "cluster.remove",
-        "cluster.removePeer",
         "compromise.revokeTokens",
         "database.sweep",
         "deleted.purge",
@@ -396,7 +440,6 @@ describe('the rate of requests', () => {
         "mfa.removeOwn",
         "namespace.lock",
         "pki.acmeRevoke",
-        "pki.cancelTidy",
         "pki.revoke",
         "pki.revokeDevice",
         "pki.revokeIssuer",

@@ -48,6 +48,7 @@ export function accountOperations(deps: AcmeDeps): readonly Operation[] {
       pathTemplate: '{mount}/revoke',
       engine: 'acme',
       capability: 'update',
+      onlyRemoves: true,
       request: {
         mount: mountField,
         // It is hidden in the audit log, because people pass files that also contain the key.

@@ -26,7 +26,8 @@ const local = { by: 'own-outage' } as const;
 /** One operation of the vault for each of KMIP. Only a node's KMIP port can send them. */
 export function clientOperations(): readonly Operation[] {
   const served = servedNames.map((name) => {
-    const { capability, target } = servedOperations[name];
+    const { code: _, target, ...declared } = servedOperations[name];
+    const { capability } = declared;
     const handle = async (c: ReadContext, item: ItemRequest): Promise<ItemResult> => {
       handlers ??= await import('./objects/run-item.ts');
       return await handlers.runItem(c, name, item);
@@ -36,7 +37,7 @@ export function clientOperations(): readonly Operation[] {
       summary: `Runs ${capitalized(name)} for a client of the KMIP port, and refuses all other callers`,
       engine: 'kmip',
       pathTemplate: `${ROLE_PATH}/${pathBelowRole(name, '{id}')}`,
-      capability,
+      ...declared,
       makesNew: target === 'new',
       ...(capability === 'read' ? { local } : {}),
       portClient: (c, item) => {

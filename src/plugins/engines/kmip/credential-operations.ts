@@ -128,6 +128,7 @@ export function credentialOperations(): readonly Operation[] {
       engine: 'kmip',
       pathTemplate: `${PATH}/revoke`,
       capability: 'update',
+      onlyRemoves: true,
       limitsGrowth: false,
       request: {
         ...inRole,

@@ -13,6 +13,7 @@ import {
   activePerson,
   lifeTimes,
   type MountRef,
+  NEW_DATA,
   newPassword,
   type StorageTransaction,
   type StorageView,
@@ -73,7 +74,7 @@ function storageMethods(core: VaultCore, job: ServedMount, term: Term): Record<s
   const area = job.mount.area(kinds.entry);
   const write = async (change: (storage: StorageTransaction) => void) => {
     const namespace = core.namespaces.byUuid(area.namespace);
-    const reserve = namespace && (await core.tenants.writes.of(undefined, namespace));
+    const checks = namespace && (await core.tenants.writes.checksOf(namespace, NEW_DATA));
     const fenced = (storage: StorageTransaction) => {
       // Reading the record causes a conflict if the mount is removed at the same time, so no data is left behind.
       if (term.isOver() || storage.get(job.mount.area(kinds.tick), TICK_PATH) === undefined)
@@ -81,7 +82,7 @@ function storageMethods(core: VaultCore, job: ServedMount, term: Term): Record<s
       change(storage);
     };
     // A restore ends the term, so the plug-in has read nothing of an earlier state.
-    await runTask(() => core.runner.run(fenced, { signal: NEVER_CANCELLED, reserve }));
+    await runTask(() => core.runner.run(fenced, { signal: NEVER_CANCELLED, checks }));
     return {};
   };
   return {

@@ -125,6 +125,7 @@ function changeOperations(core: VaultCore, keeper: ListKeeper): readonly Operati
         "Revokes all tokens from before the end of the compromise with their children and leases, except the caller's and its ancestors",
       pathTemplate: 'sys/compromise/revoke-tokens',
       capability: 'update',
+      onlyRemoves: true,
       request: {},
       response: { revision, revoked: { type: 'uint64', about: 'The number of revoked tokens' } },
       run: {

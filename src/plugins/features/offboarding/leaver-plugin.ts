@@ -140,6 +140,7 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
           'Offboards a user: disables the entity, revokes its tokens, leases, open requests, secret ids and second factors, and pauses its syncs and rotation hooks',
         pathTemplate: PATH,
         capability: 'update',
+        onlyRemoves: true,
         request,
         response: {
           revision,

@@ -137,6 +137,7 @@ export function removeOperation(copier: Syncer): Operation {
     summary: 'Stops syncing a secret to a destination, and deletes it there',
     pathTemplate: `${PATH}/associations/remove`,
     capability: 'update',
+    onlyRemoves: true,
     request: {
       ...messages.destinationFields,
       ...messages.secretFields,

@@ -76,6 +76,10 @@ export interface Participation extends AsyncDisposable {
   readonly stopped: Promise<{ readonly because: unknown }>;
 }
 
+/** A voter's only ways to the log. */
+export type Proposals = Required<Pick<Participation, 'commit' | 'confirmReads' | 'admitRestore'>> &
+  Disposable;
+
 export interface RestoreFenceDeps {
   readonly store: Store;
   /** Appends a transaction to the log. Nothing but the fence may hold this function. */

@@ -35,7 +35,7 @@ import type { SystemRecords } from '../records/system-records.ts';
 import { feedReplicas } from './feed-replicas.ts';
 import { feedWorkers } from './feed-workers.ts';
 import { Leadership } from './leadership.ts';
-import type { Participation, RestoreFenceDeps } from './participation.ts';
+import type { Participation, Proposals, RestoreFenceDeps } from './participation.ts';
 import { firstRecentEntry, recallRequests } from './recall-requests.ts';
 import { openSidecar } from './sidecar.ts';
 import { takesPart } from './takes-part.ts';
@@ -63,15 +63,8 @@ export interface ParticipationOptions {
   readonly probes: ReachabilityProbes;
   /** Resolves when this node may act as a leader. */
   readonly beforeLeading: () => Promise<void>;
-  /** Builds the fence that every proposal of a voter passes. */
-  readonly openFence: (
-    deps: RestoreFenceDeps,
-  ) => Pick<Participation, 'commit' | 'admitRestore'> & Disposable;
-  /** Builds the queue in which proposals wait, before the fence, while this node's state is not checked. */
-  readonly openWitnesses: (
-    commit: Participation['commit'],
-    raft: RaftNode,
-  ) => Required<Pick<Participation, 'commit' | 'confirmReads'>> & Disposable;
+  /** Builds the checks that every proposal of a voter passes. */
+  readonly openProposals: (deps: RestoreFenceDeps, raft: RaftNode) => Proposals;
   readonly clock: ClusterClock;
   readonly random: Random;
   readonly log: Logger;
@@ -87,12 +80,12 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     ...options,
     isCutOff: (): boolean => isNonVoter() && clock.isIsolated && age.state().isCutOff === true,
   });
-  const fence = options.openFence({
+  const toLog: RestoreFenceDeps = {
     store,
     propose: (transaction, signal) => raft.propose(encodeTransaction(transaction), { signal }),
     readyTerm: () => (leadership.isReady ? raft.leadingTerm : undefined),
-  });
-  const witnesses = options.openWitnesses(fence.commit, raft);
+  };
+  const proposals = options.openProposals(toLog, raft);
   const readIndex = async (signal: Cancellation) => (await raft.readIndex({ signal })) as number;
   const freshness = new Freshness({ store, clock, requestReadIndex: readIndex });
   raft.onConfirmed((index, asOfMs) => freshness.confirm(index, asOfMs));
@@ -127,9 +120,9 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     whenLeaderKnown: (signal, fallback) => leadership.whenKnown(signal, fallback),
     anotherWay: (tried) =>
       leadership.leader === 0 || tried.has(leadership.leader) ? undefined : leadership.leader,
-    commit: witnesses.commit,
-    confirmReads: witnesses.confirmReads,
-    admitRestore: () => fence.admitRestore(),
+    commit: proposals.commit,
+    confirmReads: proposals.confirmReads,
+    admitRestore: proposals.admitRestore,
     freshen: (consistency, signal) => gate.ready(consistency, signal),
     stateAge: () => age.state(),
     age,
@@ -143,8 +136,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
       age[Symbol.dispose]();
       position[Symbol.dispose]();
       await raft.stop();
-      witnesses[Symbol.dispose]();
-      fence[Symbol.dispose]();
+      proposals[Symbol.dispose]();
       transport.close();
       await freshness[Symbol.asyncDispose]();
     },

@@ -51,6 +51,7 @@ export function entityOperations(): readonly Operation[] {
       summary: 'Deletes several entities',
       pathTemplate: `${PATH}/batch-delete`,
       capability: 'update',
+      onlyRemoves: true,
       request: messages.idsRequest,
       response: messages.change,
       run: {

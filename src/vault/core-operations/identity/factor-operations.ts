@@ -224,6 +224,7 @@ function secretOperations(): readonly Operation[] {
       summary: "Deletes somebody's one-time password key",
       pathTemplate: `${METHODS}/admin-destroy`,
       capability: 'update',
+      onlyRemoves: true,
       request: messages.secretRequest,
       response: messages.change,
       run: {

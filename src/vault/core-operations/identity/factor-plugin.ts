@@ -7,6 +7,8 @@ import type { Plugin, RecordKind } from '../../plugin/plugin.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import { grantRule } from '../../plugin/records/restore-rules.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
+import { ANY_BYTES } from '../../tenants/byte-rule.ts';
+import type { Tenants } from '../../tenants/tenants.ts';
 import { type FinishDeps, finishLogin } from '../../tokens/finish-login.ts';
 import { factorImporters } from './factor-importers.ts';
 import * as messages from './factor-messages.ts';
@@ -16,6 +18,7 @@ import { ownFactorOperations } from './own-factor-operations.ts';
 
 export interface FactorDeps extends FinishDeps {
   readonly runner: Pick<TransactionRunner, 'run'>;
+  readonly tenants: Pick<Tenants, 'writes'>;
 }
 
 /** The plug-in `mfa.*`, for one-time passwords as a second factor of logins. */
@@ -98,9 +101,13 @@ function validate(deps: FactorDeps): Operation {
       at: 'leader',
       finishesLoginIn: ({ requestId }) => locationOfWaiting(requestId)?.namespace,
       async handle({ signal, nowMs }, { requestId, codes }) {
+        const location = locationOfWaiting(requestId);
+        const namespace = location && deps.namespaces.byUuid(location.namespace);
+        // The token counts for the tenant. The bytes are never refused, because each wrong code must be counted.
+        const checks = namespace && (await deps.tenants.writes.checksOf(namespace, ANY_BYTES));
         const outcome = await deps.runner.run(
           (storage) => finishLogin(deps, storage, { id: requestId, codes }, nowMs),
-          { signal },
+          { signal, checks },
         );
         if (outcome.kind !== 'done')
           throw new StrongroomError('node.internal', 'A transaction without an id was a retry');

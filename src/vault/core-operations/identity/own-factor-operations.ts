@@ -196,6 +196,7 @@ function removeOwn(): Operation {
     summary: "Deletes the caller's one-time password key, if they send one of its codes",
     pathTemplate: `${OWN}/remove`,
     capability: 'update',
+    onlyRemoves: true,
     request: messages.ownCodeRequest,
     response: messages.change,
     run: {

@@ -44,6 +44,7 @@ export function tidyOperation(access: StorageAccess): Operation {
     summary: 'Deletes unused entities that logins have created and nobody has configured',
     pathTemplate: 'identity/entity/tidy',
     capability: 'update',
+    onlyRemoves: true,
     // Policies that were written before this path existed must not allow it.
     needsSudo: () => true,
     request: {

@@ -24,6 +24,7 @@ export function revokeOperations(deps: LeaseDeps): readonly Operation[] {
       pathTemplate: 'sys/leases/revoke',
       alsoAt: ['sys/leases/revoke/{leaseId}', 'sys/revoke', 'sys/revoke/{leaseId}'],
       capability: 'update',
+      onlyRemoves: true,
       // Revocations don't queue behind each other, because they share one path and a server that hangs would delay all
       // of them.
       makesNew: true,
@@ -39,6 +40,7 @@ export function revokeOperations(deps: LeaseDeps): readonly Operation[] {
       pathTemplate: 'sys/leases/revoke-prefix/{prefix}',
       alsoAt: ['sys/revoke-prefix/{prefix}'],
       capability: 'update',
+      onlyRemoves: true,
       needsSudo: () => true,
       request: messages.revokePrefixRequest,
       response: messages.changeResponse,
@@ -50,6 +52,7 @@ export function revokeOperations(deps: LeaseDeps): readonly Operation[] {
         "Revokes all leases and tokens issued below a path, and drops leases that can't be revoked",
       pathTemplate: 'sys/leases/revoke-force/{prefix}',
       capability: 'update',
+      onlyRemoves: true,
       http: { alsoAt: ['sys/revoke-force/{prefix}'] },
       needsSudo: () => true,
       request: messages.revokeForceRequest,

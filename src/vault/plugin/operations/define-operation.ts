@@ -146,6 +146,11 @@ export interface OperationOptions<
    */
   readonly addsData?: boolean;
   /**
+   * The operation only ends access or frees space, as each with the capability `delete` does. A tenant that is full can
+   * still run it, and it has a rate limit of its own.
+   */
+  readonly onlyRemoves?: boolean;
+  /**
    * Whether such another write may add only a little (`GrowthGuard`). By default true, except for deletes, and for
    * procedures, which may have changed another server before they store the result. Revocations declare false.
    * The procedures of mounts still have a budget, which is checked before they start.
@@ -153,6 +158,11 @@ export interface OperationOptions<
   readonly limitsGrowth?: boolean;
   /** Each request creates something new, such as a certificate, so those with one path needn't queue. */
   readonly makesNew?: boolean;
+  /**
+   * Requests with the same queue run one after the other in each namespace, whatever their paths. Declare it if the
+   * handler lists a folder that these requests change, because they would otherwise conflict until they give up.
+   */
+  readonly queue?: string;
   /**
    * The handler counts the use of a token with limited uses itself, with `takeUse` in the transaction that makes the
    * request succeed. A refused request then doesn't use up a one-time code.
@@ -251,8 +261,10 @@ export interface Operation extends OperationFace {
   /** The path of the engine's mount, from the value of the field `mount`. */
   mountPath(request: Payload): string;
   readonly addsData: boolean;
+  readonly onlyRemoves: boolean;
   readonly limitsGrowth: boolean;
   readonly makesNew: boolean;
+  readonly queue: string | undefined;
   readonly takesUse: boolean;
   readonly local: LocalUse<Payload> | undefined;
   readonly run: BoundRun;
@@ -355,8 +367,10 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     mountPath: ({ mount }) =>
       options.auth === undefined ? String(mount) : authMountPath(String(mount)),
     addsData: options.addsData ?? (effect === 'write' && ADDING.has(options.capability)),
+    onlyRemoves: options.onlyRemoves ?? options.capability === 'delete',
     limitsGrowth: options.limitsGrowth ?? (options.capability !== 'delete' && !isProcedure(run)),
     makesNew: options.makesNew ?? false,
+    queue: options.queue,
     takesUse: options.takesUse ?? false,
     local:
       run.kind === 'login' && run.onAnyNode !== undefined

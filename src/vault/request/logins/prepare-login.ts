@@ -4,7 +4,7 @@ import type { VaultRequest } from '../../contract/vault.ts';
 import type { Operation } from '../../plugin/operations/define-operation.ts';
 import { forwardToLeader, type RequestDeps, type RunRequest } from '../request-deps.ts';
 import { resolveRequest } from '../resolve-request.ts';
-import { mayIssueHere } from '../writes/unchecked-state.ts';
+import { mayIssueHere } from '../routing/unchecked-state.ts';
 import type { Logins } from './logins.ts';
 
 /**

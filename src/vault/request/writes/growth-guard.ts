@@ -1,25 +1,23 @@
 /**
  * Limits the writes that still run while a disk is nearly full. They can't all be refused, because taking access away
- * may need a longer policy, and reading needs a login. So each tenant may add a little, and the guard measures the
- * transaction, whichever operation made it.
+ * may need a longer policy, and reading needs a login. So each tenant may add a little, and the guard judges the
+ * size of the transaction, whichever operation made it.
  *
  * Rewriting a record adds nothing to the state, but fills the Raft log, so written bytes have a budget, too. Small routine
  * writes, such as logins and renewals, would use up any budget in time, so they count only once space is critical.
  */
 
 import { hasCode, rethrowUnless } from '../../../lib/index.ts';
-import type { Store, Transaction } from '../../../store/index.ts';
 import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { type Caller, countedNamespace } from '../../records/caller.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import { tenantOf } from '../../records/namespace-record.ts';
+import { type Growth, isMark } from '../../tenants/transaction-size.ts';
 import type { ResolvedRequest } from '../resolved-request.ts';
 
 const WRITE_BYTES_MAX = 16 * 1024;
 const ADDED_BYTES_MAX = 1024 * 1024;
 const WRITTEN_BYTES_MAX = 4 * 1024 * 1024;
-/** Existing records may grow by this much beyond the budget, which is enough for a counter, a time or a mark. */
-const MARK_BYTES_MAX = 256;
 
 type Write = ResolvedRequest & {
   readonly caller?: Caller | undefined;
@@ -35,7 +33,7 @@ export interface GrowthLimit {
   /** How much the write may add to the state. */
   readonly bytesMax?: number;
   /** Charges a transaction, and returns a function that refunds it. @throws StrongroomError `store.disk-full` */
-  readonly admit: (transaction: Transaction) => (() => void) | undefined;
+  readonly admit: (growth: Growth) => (() => void) | undefined;
 }
 
 export class GrowthGuard {
@@ -86,15 +84,13 @@ export class GrowthGuard {
       Math.max(0, Math.min(WRITE_BYTES_MAX, ADDED_BYTES_MAX - usage.addedBytes));
     return {
       bytesMax: bytesMax(),
-      admit: (transaction) => {
-        const size = sizeOf(this.#backend.store, transaction);
-        const isRoutine = size.writtenBytes <= WRITE_BYTES_MAX && !this.#isCritical();
-        if (isLogin && !this.#isCritical() && size.addedBytes <= WRITE_BYTES_MAX) return undefined;
-        const isMark = size.addedRecords <= 0 && size.addedBytes <= MARK_BYTES_MAX;
-        if (size.addedBytes > bytesMax() && !isMark) throw refusal;
-        const writtenBytes = isRoutine || isByRoot(write) ? 0 : size.writtenBytes;
-        if (usage.writtenBytes + writtenBytes > WRITTEN_BYTES_MAX) throw refusal;
-        return charge(usage, Math.max(0, size.addedBytes), writtenBytes);
+      admit: ({ state, writtenBytes }) => {
+        const isRoutine = writtenBytes <= WRITE_BYTES_MAX && !this.#isCritical();
+        if (isLogin && !this.#isCritical() && state.bytes <= WRITE_BYTES_MAX) return undefined;
+        if (state.bytes > bytesMax() && !isMark(state)) throw refusal;
+        const countedBytes = isRoutine || isByRoot(write) ? 0 : writtenBytes;
+        if (usage.writtenBytes + countedBytes > WRITTEN_BYTES_MAX) throw refusal;
+        return charge(usage, Math.max(0, state.bytes), countedBytes);
       },
     };
   }
@@ -107,8 +103,7 @@ export class GrowthGuard {
     const usage = this.#usageOf(write, write.operation.name);
     if (usage.addedBytes > ADDED_BYTES_MAX || usage.writtenBytes > WRITTEN_BYTES_MAX) throw refusal;
     return {
-      admit: (transaction) => {
-        const { addedBytes, writtenBytes } = sizeOf(this.#backend.store, transaction);
+      admit: ({ state: { bytes: addedBytes }, writtenBytes }) => {
         if (addedBytes < 0) return charge(usage, addedBytes, 0);
         if (this.#isCritical()) return charge(usage, addedBytes, writtenBytes);
         return addedBytes > WRITE_BYTES_MAX ? charge(usage, addedBytes, 0) : undefined;
@@ -139,24 +134,4 @@ function charge(usage: Usage, addedBytes: number, writtenBytes: number): () => v
   usage.addedBytes += addedBytes;
   usage.writtenBytes += writtenBytes;
   return () => void charge(usage, -addedBytes, -writtenBytes);
-}
-
-function sizeOf(store: Store, { writes }: Transaction): Usage & { readonly addedRecords: number } {
-  using view = store.view();
-  let writtenBytes = 0;
-  let replacedBytes = 0;
-  let addedRecords = 0;
-  for (const write of writes) {
-    if (write.kind !== 'put' && write.kind !== 'delete') continue;
-    const stored = view.get(write.key);
-    if (stored !== undefined) {
-      replacedBytes += write.key.length + stored.value.length;
-      addedRecords--;
-    }
-    if (write.kind === 'put') {
-      writtenBytes += write.key.length + write.value.length;
-      addedRecords++;
-    }
-  }
-  return { addedBytes: writtenBytes - replacedBytes, writtenBytes, addedRecords };
 }

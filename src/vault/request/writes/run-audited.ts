@@ -14,8 +14,8 @@ import { callContext } from '../open-operations.ts';
 import type { RequestDeps } from '../request-deps.ts';
 import { type AllowedRequest, errorForCaller, withRevision } from '../resolved-request.ts';
 import { type MovedRequests, mayMove } from '../routing/moved-requests.ts';
+import { confirmAuthority } from './commit-checks.ts';
 import { provenRefusal } from './proven-refusal.ts';
-import { confirmAuthority } from './unchecked-state.ts';
 import { warnOfRegions } from './warn-of-regions.ts';
 import type { WriteRunner } from './write-runner.ts';
 

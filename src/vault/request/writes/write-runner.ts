@@ -18,33 +18,24 @@ import type {
 } from '../../plugin/operations/contexts.ts';
 import type { BoundRun } from '../../plugin/operations/operation-run.ts';
 import { countedRoleOf, type QuotaGate } from '../../rate-limits/quota-gate.ts';
-import { authorOf } from '../../records/author.ts';
 import type { Caller } from '../../records/caller.ts';
 import { tenantOf } from '../../records/namespace-record.ts';
 import { MountStorage } from '../../storage/mount-storage.ts';
-import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
-import type {
-  RunOptions,
-  RunOutcome,
-  TransactionRunner,
-} from '../../storage/transaction-runner.ts';
-import type { Reserve } from '../../tenants/write-limits.ts';
+import type { StorageTransaction } from '../../storage/storage.ts';
+import type { RunOutcome, TransactionRunner } from '../../storage/transaction-runner.ts';
 import { issueToken, type LoginIssuer } from '../../tokens/issue-token.ts';
-import { authorise, storedPaths } from '../authorisation/authorise.ts';
-import { authoriseAgain } from '../authorisation/authorise-again.ts';
 import { HandlerContext, WritingContext } from '../handler-context.ts';
 import { Proofs, type Proven } from '../logins/proofs.ts';
 import { Renewals } from '../logins/renewals.ts';
 import type { RequestDeps } from '../request-deps.ts';
 import {
   type AllowedRequest,
-  type AuthorisedRequest,
   type LoginRequest,
   type ResolvedRequest,
   withRevision,
 } from '../resolved-request.ts';
-import { GrowthGuard, type GrowthLimit } from './growth-guard.ts';
-import { proveLeadership } from './proven-refusal.ts';
+import { type CheckDeps, CommitChecks, isAuthorised } from './commit-checks.ts';
+import { GrowthGuard } from './growth-guard.ts';
 import { openReceipt, type ReceiptOwner, scopedRequestId, sealReceipt } from './receipts.ts';
 import { kindsByWrite, SettingWrite } from './setting-writes.ts';
 import { StoredIds } from './stored-ids.ts';
@@ -57,23 +48,24 @@ export type Issuing = (
   issuer: LoginIssuer,
 ) => Pick<LoginContext, 'storage' | 'issueToken'>;
 
-type Login = LoginRequest & { readonly issuing?: Issuing; readonly reserve?: Reserve | undefined };
+type Login = LoginRequest & { readonly issuing?: Issuing };
 
 const issuingAtLeader: Issuing = (storage, issuer) => ({
   storage,
   issueToken: (grant) => issueToken(storage, issuer, grant),
 });
 
-/** Runs writes and procedures on the leader. The retry of a successful request gets the first response. */
+/**
+ * Runs writes, logins and procedures, each with its `CommitChecks`. The retry of a successful request gets the first
+ * response.
+ */
 export class WriteRunner {
   readonly #deps: RequestDeps;
   readonly #runner: TransactionRunner;
   readonly #latches = new KeyedMutex();
   readonly #quotas: QuotaGate | undefined;
   readonly #ids: StoredIds;
-  readonly #growth: GrowthGuard;
-  readonly #confirm: RunOptions<Payload>['confirm'] = (transaction, signal) =>
-    this.#deps.backend.confirmReads?.(transaction, signal);
+  readonly #checkDeps: CheckDeps;
   readonly #settings: ReturnType<typeof kindsByWrite>;
   readonly #proofs: Proofs;
   readonly #renewals: Renewals;
@@ -81,7 +73,7 @@ export class WriteRunner {
 
   /**
    * @param handle runs requests that procedures delegate.
-   * @param quotas absent for a runner that runs no procedures.
+   * @param quotas absent on a node that doesn't lead, whose runner commits nothing and runs no procedures.
    */
   constructor(
     deps: RequestDeps,
@@ -92,7 +84,8 @@ export class WriteRunner {
     this.#quotas = quotas;
     this.#handle = handle;
     this.#ids = new StoredIds(deps);
-    this.#growth = new GrowthGuard(deps.backend);
+    const growth = new GrowthGuard(deps.backend);
+    this.#checkDeps = { deps, growth, writes: this, mayCommit: quotas !== undefined };
     this.#settings = kindsByWrite(deps.settings);
     this.#proofs = new Proofs(deps);
     this.#renewals = new Renewals(deps);
@@ -111,7 +104,7 @@ export class WriteRunner {
   }
 
   async #run(
-    resolved: AllowedRequest | LoginRequest,
+    resolved: AllowedRequest | Login,
     checkedAt: number,
     proven?: Proven<(storage: StorageTransaction) => CurrentGrant>,
   ): Promise<Payload> {
@@ -135,12 +128,11 @@ export class WriteRunner {
       if (requestId !== undefined && store.mayHaveForgotten(requestId, requestAgeMs))
         throw forgotten(resolved.operation.name);
       const { run, name } = resolved.operation;
-      const limit = this.#growth.limitOf(resolved);
-      // Only the leader's runner commits, and so counts what is stored.
-      const finding =
-        this.#quotas && this.#deps.tenants.writes.of(resolved.operation, resolved.namespace);
-      const reserve = finding instanceof Promise ? await finding : finding;
-      if ('beforeCommit' in resolved) return await this.#login({ ...resolved, reserve }, requestId);
+      const checks = new CommitChecks(this.#checkDeps, resolved, checkedAt);
+      checks.hasWaited = turn !== undefined || proven !== undefined;
+      const starting = checks.beforeStart();
+      if (starting !== undefined) await starting;
+      if ('beforeCommit' in resolved) return await this.#login(resolved, requestId, checks);
       const kinds = this.#settings.get(name);
       const setting = kinds && new SettingWrite(this.#deps, kinds, resolved);
       switch (run.kind) {
@@ -148,13 +140,8 @@ export class WriteRunner {
           // The transaction is awaited in this function, because every additional async function costs another promise.
           let context: WritingContext | undefined;
           const work = (storage: StorageTransaction) => {
-            if (isAuthorised(resolved) && resolved.dependsOnStored)
-              this.#reauthorise(resolved, storage);
-            if (isAuthorised(resolved)) storage.author = authorOf(resolved.caller);
-            storage.isDiskFull = this.#growth.isDiskFull;
-            if (resolved.request.approved !== undefined) requireAsApproved(resolved, storage);
             const known = new WritingContext(this.#deps, resolved, storage);
-            known.growthBytesMax = limit?.bytesMax;
+            known.growthBytesMax = checks.growthBytesMax;
             context = known;
             if (setting !== undefined)
               return setting.write(known, (payload) => run.handle(known, payload));
@@ -164,33 +151,18 @@ export class WriteRunner {
               return run.handle(known, resolved.payload, grant);
             });
           };
-          const { signal } = resolved.request;
-          const receipt = this.#receiptMaker(resolved, requestId);
-          // The pauses of others count, too, because this write may have waited for their latch or lock.
-          const reauthorise = () =>
-            sliceCount() !== checkedAt && isAuthorised(resolved)
-              ? authoriseAgain(this.#deps, resolved, this)
-              : undefined;
-          const options = {
+          const outcome = await this.#runner.run<Payload>(work, {
             tenant: tenantOf(resolved.namespace),
-            signal,
-            reauthorise,
+            signal: resolved.request.signal,
             requestId,
-            receipt,
-            admit: limit?.admit,
-            reserve,
-            confirm: this.#confirm,
-          };
-          const outcome = await this.#runner.run<Payload>(work, options);
-          // A replaced leader would confirm the deletion of a record that only its successor has. A request that a
-          // consistency rule has admitted may use older state.
-          if ('isUncommitted' in outcome && resolved.request.admitted === undefined)
-            await proveLeadership(this.#deps.backend, signal);
+            receipt: this.#receiptMaker(resolved, requestId),
+            checks,
+          });
           context?.followUp();
           return this.#responseOf(outcome, resolved, requestId);
         }
         case 'procedure':
-          return await this.#runProcedure(resolved, run, requestId, { limit, reserve }, setting);
+          return await this.#runProcedure(resolved, run, requestId, checks, setting);
         case 'read':
         case 'login':
         case 'node':
@@ -216,17 +188,22 @@ export class WriteRunner {
   }
 
   /** Runs a login, after querying other servers if necessary. The retry of a successful one never gets here. */
-  async #login(resolved: Login, requestId: Uint8Array | undefined): Promise<Payload> {
+  async #login(
+    resolved: Login,
+    requestId: Uint8Array | undefined,
+    checks: CommitChecks,
+  ): Promise<Payload> {
     const { operation, payload } = resolved;
     const { run } = operation;
     invariant(run.kind === 'login', 'Only a login has no caller', { operation: operation.name });
     if (!('prove' in run))
-      return this.#decide(resolved, requestId, (context) => run.handle(context, payload));
+      return this.#decide(resolved, requestId, checks, (context) => run.handle(context, payload));
+    checks.hasWaited = true;
     return this.#proofs.with(
       resolved,
       (c) => run.prove(c, payload),
       ({ found, requireSame }) =>
-        this.#decide(resolved, requestId, async (context) => {
+        this.#decide(resolved, requestId, checks, async (context) => {
           await requireSame(context.storage);
           return found(context);
         }),
@@ -236,6 +213,7 @@ export class WriteRunner {
   async #decide(
     resolved: Login,
     requestId: Uint8Array | undefined,
+    checks: CommitChecks,
     decide: (context: LoginContext) => Payload | Promise<Payload>,
   ): Promise<Payload> {
     const { namespace, mount, nowMs, request } = resolved;
@@ -277,13 +255,8 @@ export class WriteRunner {
       signal: request.signal,
       requestId,
       receipt: this.#receiptMaker(resolved, requestId),
-      admit: resolved.issuing === undefined ? this.#growth.limitOf(resolved)?.admit : undefined,
-      reserve: resolved.reserve,
-      confirm: this.#confirm,
+      checks,
     });
-    // A batch token needs no commit, so a replaced leader would issue it for a role that its successor has deleted.
-    if ('isUncommitted' in outcome && resolved.issuing === undefined)
-      await proveLeadership(this.#deps.backend, request.signal);
     return this.#responseOf(outcome, resolved, requestId);
   }
 
@@ -291,31 +264,25 @@ export class WriteRunner {
     resolved: AllowedRequest,
     run: Extract<BoundRun, { readonly kind: 'procedure' }>,
     requestId: Uint8Array | undefined,
-    { limit, reserve }: { limit: GrowthLimit | undefined; reserve: Reserve | undefined },
+    checks: CommitChecks,
     setting: SettingWrite | undefined,
   ): Promise<Payload> {
     const { request, operation } = resolved;
     const makeReceipt = this.#receiptMaker(resolved, requestId);
     let revision: number = this.#deps.backend.store.revision;
-    let hasCommitted = false;
     const transact: ProcedureContext['transact'] = async (work, options) => {
       const responseOf = options?.answer;
       let attempt: WritingContext | undefined;
       const watched: typeof work = (storage) => {
-        if (isAuthorised(resolved)) storage.author = authorOf(resolved.caller);
-        storage.isDiskFull = this.#growth.isDiskFull;
-        if (!hasCommitted) requireAsApproved(resolved, storage);
         if (setting === undefined) return work(storage);
         attempt = new WritingContext(this.#deps, resolved, storage);
-        attempt.growthBytesMax = limit?.bytesMax;
+        attempt.growthBytesMax = checks.growthBytesMax;
         return setting.transact(attempt, () => work(storage));
       };
       const outcome = await this.#runner.run(watched, {
         tenant: tenantOf(resolved.namespace),
         signal: request.signal,
-        admit: limit?.admit,
-        reserve,
-        confirm: this.#confirm,
+        checks,
         ...(responseOf === undefined || makeReceipt === undefined
           ? {}
           : { requestId, receipt: (result) => makeReceipt(responseOf(result)) }),
@@ -328,16 +295,15 @@ export class WriteRunner {
       }
       attempt?.followUp();
       revision = outcome.revision;
-      hasCommitted ||= outcome.isUncommitted !== true;
+      checks.hasCommitted ||= outcome.isUncommitted !== true;
       return outcome;
     };
     const delegate: ProcedureContext['delegate'] = async (delegated) =>
       (await this.#handle(delegatedRequest(resolved, delegated))).payload;
     const requireAllowed: ProcedureContext['requireAllowed'] = ({ exists, needsSudo }) => {
-      invariant(isAuthorised(resolved), 'Policies apply only to callers with a token');
       const known = { checksExistence: false, exists: () => exists, needsSudo: () => needsSudo };
       using storage = this.#deps.storage.view();
-      this.#reauthorise({ ...resolved, operation: { ...operation, ...known } }, storage);
+      checks.requireAllowed({ ...operation, ...known }, storage);
     };
     const context = Object.assign(new HandlerContext(this.#deps, resolved, undefined), {
       correlationId: request.correlationId,
@@ -356,25 +322,6 @@ export class WriteRunner {
     }
     const response = await run.handle(context, payload);
     return withRevision(response, revision);
-  }
-
-  /** Checks the policies again, because the target may have been created or removed since the first check. */
-  #reauthorise(resolved: AuthorisedRequest, storage: StorageView): void {
-    const { mount, operation, payload, namespace } = resolved;
-    authorise({
-      operation,
-      caller: resolved.caller,
-      namespace,
-      policyPath: resolved.policyPath,
-      askedPath: resolved.request.askedPath,
-      otherPaths: storedPaths(resolved, (find) => find(storage)),
-      request: payload,
-      wrapMs: resolved.request.wrapMs,
-      approved: resolved.request.approved,
-      exists: () =>
-        (operation.engine === undefined || mount !== undefined) &&
-        operation.exists(storage, mount, payload, namespace),
-    });
   }
 
   #receiptMaker(
@@ -404,13 +351,6 @@ export class WriteRunner {
     const response = openReceipt(barrier, owner, requestId, previous.receipt);
     return withRevision(response, previous.revision);
   }
-}
-
-function requireAsApproved(resolved: AllowedRequest, storage: StorageTransaction): void {
-  const { operation, mount, payload, request } = resolved;
-  const revision = request.approved?.revision;
-  if (revision !== undefined && mount !== undefined)
-    operation.requireAsApproved?.(storage, mount, payload, revision);
 }
 
 /** Builds a delegated request, with the client's address, trace and deadline, but only the new credentials. */
@@ -457,10 +397,6 @@ function forgotten(operation: string): StrongroomError {
   );
 }
 
-function isAuthorised(resolved: AllowedRequest | LoginRequest): resolved is AuthorisedRequest {
-  return 'caller' in resolved && resolved.caller !== undefined;
-}
-
 /** The internal form of the client's request id; undefined if there is none. */
 function requestIdOf(resolved: Identified): Uint8Array | undefined {
   const { requestId } = resolved.request;
@@ -480,6 +416,7 @@ function latchOf(resolved: AllowedRequest | LoginRequest): string | undefined {
   const { mount, operation, payload, namespace, policyPath } = resolved;
   // Logins and new certificates are independent of each other. Only a retry has to wait for its first attempt.
   if ('beforeCommit' in resolved || operation.makesNew) return retryLatch(resolved);
+  if (operation.queue !== undefined) return `queue ${operation.queue} ${namespace.path}`;
   const path = payload['path'];
   if (typeof path === 'string' && mount !== undefined) {
     return `${namespace.path}:${mount.path}:${path}`;

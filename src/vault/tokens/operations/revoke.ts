@@ -49,6 +49,7 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
           : 'Revokes a token; its children become orphans',
       ...byTokenOrAccessor(path),
       capability: 'update',
+      onlyRemoves: true,
       limitsGrowth: false,
       needsSudo: () => sudo,
       // If the token has already ended by itself, a script that revokes it has what it wants, as in Vault.
@@ -88,6 +89,7 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
       // A batch token is refused, which needs no leader.
       local: { by: 'caller', when: (_, { token = '' }) => isBatchToken(token) },
       capability: 'update',
+      onlyRemoves: true,
       limitsGrowth: false,
       http: { responseForm: 'nothing' },
       request: messages.selfRequest,

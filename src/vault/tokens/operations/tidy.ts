@@ -8,6 +8,7 @@ export function tidyOperation({ revoked }: TokenDeps): Operation {
     summary: 'Removes expired tokens now; this also happens automatically',
     pathTemplate: 'auth/token/tidy',
     capability: 'update',
+    onlyRemoves: true,
     http: { responseForm: 'begun' },
     request: selfRequest,
     response: changeResponse,

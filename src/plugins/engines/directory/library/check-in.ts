@@ -28,6 +28,7 @@ export function checkIn(parts: Parts, isForced: boolean): Operation {
       : 'Checks in accounts, and rotates their passwords',
     pathTemplate: isForced ? '{mount}/library/manage/{name}/check-in' : `${sets.path}/check-in`,
     capability: 'update',
+    onlyRemoves: true,
     engine: 'directory',
     request: {
       mount: mountField,

@@ -7,6 +7,7 @@ export const deleteVersions = defineOperation({
   summary: 'Soft-deletes versions; they can be undeleted',
   pathTemplate: '{mount}/delete/{path}',
   capability: 'update',
+  onlyRemoves: true,
   limitsGrowth: false,
   engine: 'kv',
   request: messages.versionsRequest,

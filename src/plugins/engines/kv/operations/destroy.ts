@@ -9,6 +9,7 @@ export const destroy = defineOperation({
   summary: 'Erases the data of versions permanently',
   pathTemplate: '{mount}/destroy/{path}',
   capability: 'update',
+  onlyRemoves: true,
   engine: 'kv',
   request: messages.versionsRequest,
   response: messages.changeResponse,

@@ -58,6 +58,7 @@ export function acmeOperations(memory: Memory): readonly Operation[] {
       name: `pki.${name}`,
       summary,
       capability: 'update',
+      onlyRemoves: below === 'revoke-cert',
       // All other requests continue with what these have created.
       limitsGrowth: below === 'new-account' || below === 'new-order',
       makesNew: !below.includes('{'),

@@ -171,6 +171,7 @@ export const revokeDevice: Operation = defineOperation({
   summary: 'Revokes all certificates with a name, such as those of a lost device',
   pathTemplate: '{mount}/revoke-device',
   capability: 'update',
+  onlyRemoves: true,
   engine: 'pki',
   request: {
     mount,

@@ -10,6 +10,7 @@ export const revokeIssuer: Operation = defineOperation({
   summary: "Revokes the certificate of an issuer, which then can't issue any more",
   pathTemplate: '{mount}/issuer/{issuerRef}/revoke',
   capability: 'update',
+  onlyRemoves: true,
   engine: 'pki',
   request: { mount, issuerRef },
   response: {

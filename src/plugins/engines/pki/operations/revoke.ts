@@ -54,6 +54,7 @@ export const revokeCertificate: Operation = defineOperation({
   summary: 'Revokes a certificate',
   pathTemplate: '{mount}/revoke',
   capability: 'update',
+  onlyRemoves: true,
   engine: 'pki',
   makesNew: true,
   request,
@@ -66,6 +67,7 @@ export const revokeWithKey: Operation = defineOperation({
   summary: 'Revokes a certificate for a caller who has its private key',
   pathTemplate: '{mount}/revoke-with-key',
   capability: 'update',
+  onlyRemoves: true,
   engine: 'pki',
   makesNew: true,
   request: {

@@ -64,6 +64,7 @@ export const tidyOperations: readonly Operation[] = [
     summary: 'Starts a tidy operation, which removes expired data in the background',
     pathTemplate: '{mount}/tidy',
     capability: 'update',
+    onlyRemoves: true,
     engine: 'pki',
     http: { responseForm: 'begun' },
     request: { mount, ...changeOf(tidyFields) },

@@ -78,6 +78,7 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
   }),
   defineOperation({
     ...face('trimKey', 'trim'),
+    onlyRemoves: true,
     summary: 'Deletes old versions of a key, which are destroyed after the waiting time',
     request: {
       ...keyFields,

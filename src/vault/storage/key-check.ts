@@ -2,8 +2,8 @@ import type { Cancellation } from '../../lib/index.ts';
 import type { RecordArea, StorageTransaction } from './storage.ts';
 import type { SoundView } from './storage-view.ts';
 
-/** Looks at a transaction before it commits, whichever code has built it, and may add writes. */
-export interface CommitCheck {
+/** Looks at the key material that a transaction changes, whichever code has built it, and may add writes. */
+export interface KeyCheck {
   /** Called for each write. `check`: the transaction is checked. `note`: a check also gets this write. */
   interestIn(area: RecordArea): 'check' | 'note' | undefined;
   run(c: CheckedTransaction): Promise<{ readonly hasNewKey: boolean }>;
