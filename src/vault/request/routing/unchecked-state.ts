@@ -14,6 +14,6 @@ export function mayIssueHere({ backend, clock }: RequestDeps): boolean {
 }
 
 /** A worker has no first check, because its copy comes from a checked snapshot. */
-export function isUnchecked(backend: VaultBackend): boolean {
+function isUnchecked(backend: VaultBackend): boolean {
   return backend.whenChecked !== undefined && backend.store.checkedAtMs === undefined;
 }

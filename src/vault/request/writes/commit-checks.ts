@@ -67,7 +67,6 @@ import { authoriseRequest, type EarlierWrites } from '../authorisation/authorise
 import { prepareGuestRights } from '../authorisation/with-guest-rights.ts';
 import type { RequestDeps } from '../request-deps.ts';
 import type { AllowedRequest, AuthorisedRequest, LoginRequest } from '../resolved-request.ts';
-import { isUnchecked } from '../routing/unchecked-state.ts';
 import type { GrowthGuard, GrowthLimit } from './growth-guard.ts';
 import { proveLeadership } from './proven-refusal.ts';
 
@@ -81,23 +80,15 @@ export interface CheckDeps {
 }
 
 /**
- * Step 1. It is only for requests whose commit would come too late for step 14: procedures, the node's own operations,
- * and the clients of an engine's port. Await the result if there is one.
+ * Step 1. It is only for procedures and the node's own operations, because they can act before they commit, and step 14
+ * would then come too late. Await the result if there is one.
  */
 export function confirmAuthority(
-  { backend, storage }: RequestDeps,
-  { operation, request, payload, mount, nowMs }: AllowedRequest,
+  { backend }: RequestDeps,
+  { operation: { run, effect }, request }: AllowedRequest,
 ): Promise<void> | undefined {
-  const { run, effect, portClient } = operation;
-  if (effect === 'read' || (run.kind === 'write' && portClient === undefined)) return undefined;
-  if (portClient === undefined)
-    return backend.confirmReads?.({ reads: [], writes: [] }, request.signal);
-  const certificate = request.clientCertificates?.[0];
-  if (!isUnchecked(backend) || mount === undefined || certificate === undefined) return undefined;
-  // The rights of a port's client are in the engine's mount, where the node notes no reads.
-  using reading = storage.transaction();
-  portClient({ storage: reading, mount, nowMs, certificate }, payload);
-  return backend.confirmReads?.(reading.toTransaction(), request.signal);
+  if (effect === 'read' || run.kind === 'write') return undefined;
+  return backend.confirmReads?.({ reads: [], writes: [] }, request.signal);
 }
 
 /** The checks of one request. A step returns a promise only if it has to wait, so the usual write pays for none. */
