@@ -8,7 +8,7 @@ import dns from 'node:dns';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { isInLoopbackNetwork } from '../../../scripts/loopback-only.ts';
-import { deferred, KeyedMutex, Networks, type Payload } from '../../../src/lib/index.ts';
+import { deferred, Networks, type Payload } from '../../../src/lib/index.ts';
 import { mountAt, requestOf } from '../../../src/vault/index.ts';
 import { startVault, type VaultFixture } from '../vault.ts';
 import { type AddressCase, addressCases, type Target, type Use } from './address-cases.ts';
@@ -48,8 +48,6 @@ const vaultWith = async (allowed: readonly string[]) => {
 const open = await vaultWith(['127.0.0.0/8', '::1']);
 const guarded = await vaultWith(['127.0.0.1']);
 let count = 0;
-/** Concurrent mounts in one namespace conflict, and one of them may run out of attempts. */
-const mounts = new KeyedMutex();
 const wanted = addressCases.filter(({ operation }) => operation.startsWith(process.argv[2] ?? ''));
 const forms = wanted.flatMap((one) => one.forms.map((form) => ({ ...one, form }))).values();
 await Promise.all(
@@ -97,9 +95,7 @@ async function writeAndUse(one: Form, writer: Writer, target: Target): Promise<s
   const isAuth = pathTemplate.startsWith('auth/');
   const mounting = isAuth ? 'namespace.enableAuth' : 'namespace.mount';
   if (engine !== undefined)
-    await mounts.run(namespace, () =>
-      v.call<string>(mounting, { path: id, type: engine }, { namespace }),
-    );
+    await v.call<string>(mounting, { path: id, type: engine }, { namespace });
   const own = (request: Payload) =>
     engine === undefined
       ? { ...request, ...('type' in request && { name: id }) }
