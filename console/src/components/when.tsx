@@ -1,4 +1,5 @@
-const DAY_MS = 86_400_000;
+import { DAY_MS } from '../../../src/lib/duration.ts';
+
 /** Time units, each with the shortest duration that uses it: "90 days" says more than "3 months". */
 const UNITS = [
   ['year', 365 * DAY_MS, 730 * DAY_MS],

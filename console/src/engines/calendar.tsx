@@ -1,6 +1,6 @@
+import { DAY_MS } from '../../../src/lib/duration.ts';
 import { Icon } from '../components/icon.tsx';
 
-const DAY_MS = 86_400_000;
 const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'];
 const monthName = new Intl.DateTimeFormat('en-GB', { month: 'long', year: 'numeric' });
 

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { DAY_MS } from '../../../src/lib/duration.ts';
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
@@ -7,7 +8,6 @@ import { showToast } from '../components/toast.tsx';
 import { useCreate } from '../components/use-create.ts';
 import { mountEngine } from './offered.ts';
 
-const DAY_MS = 86_400_000;
 const AUTHORITY_MS = 3_650 * DAY_MS;
 const CERTIFICATE_MS = 90 * DAY_MS;
 

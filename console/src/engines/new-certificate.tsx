@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { DAY_MS } from '../../../src/lib/duration.ts';
 import { call } from '../components/call.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { SelectField, TextField } from '../components/field.tsx';
@@ -10,7 +11,6 @@ import { exactly } from '../components/when.tsx';
 import { IssuedDialog } from './issued.tsx';
 import type { Offered } from './offered.ts';
 
-const DAY_MS = 86_400_000;
 const TIMES = [
   ['0', 'Role default'],
   [`${30 * DAY_MS}`, '30 days'],

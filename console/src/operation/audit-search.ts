@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../../src/lib/duration.ts';
 import { call } from '../components/call.ts';
 import type { ResponseFields } from '../components/messages.ts';
 import { actionOf } from '../secret/actions.ts';
@@ -38,7 +39,6 @@ export interface Found {
   readonly mayHaveMore: boolean;
 }
 
-const DAY_MS = 86_400_000;
 const LIMIT = 500;
 
 /**

@@ -1,4 +1,7 @@
-const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
+import { DAY_MS } from '../../../src/lib/duration.ts';
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 3_600_000;
 const LENGTHS_MS = [
   ...[1, 5, 15].map((count) => count * MINUTE_MS),
   ...[1, 4, 12].map((count) => count * HOUR_MS),

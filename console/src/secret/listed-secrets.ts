@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../../src/lib/duration.ts';
 import { call } from '../components/call.ts';
 import type { ResponseFields } from '../components/messages.ts';
 import type { SecretLocation } from './location.ts';
@@ -7,8 +8,6 @@ export type ListedSecret = Partial<Listed['secrets'][number]> & { readonly path:
 
 type Listed = ResponseFields<'inventory.list'>;
 export type ListedPage = Omit<Listed, 'secrets'> & { readonly secrets: readonly ListedSecret[] };
-
-const DAY_MS = 86_400_000;
 
 /** The filters of a list. They are part of the address, so that people can share them. */
 export const filters = {

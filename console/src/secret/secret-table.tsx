@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { DAY_MS } from '../../../src/lib/duration.ts';
 import { Icon } from '../components/icon.tsx';
 import { Notice, Problem } from '../components/notice.tsx';
 import type { CallError } from '../components/post.ts';
@@ -15,7 +16,6 @@ import { NameTiles } from './name-tiles.tsx';
 import { pageOf } from './search-box.tsx';
 
 const PAGE = 100;
-const DAY_MS = 86_400_000;
 
 /** The sort orders of each column: at the first click on its title, and at the second. */
 const SORTS: Readonly<Record<string, readonly [first: string, second?: string]>> = {

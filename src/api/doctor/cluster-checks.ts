@@ -1,4 +1,5 @@
 import {
+  DAY_MS,
   durationText,
   lacksMostChanges,
   StrongroomError,
@@ -11,7 +12,6 @@ import type { Facts, OfNode } from './facts.ts';
 import { addVoter, repairNode, VOTERS_MIN, waitingNodes } from './member-advice.ts';
 import { addHsm, repairShares, repairSlot, toUnsealItself } from './seal-advice.ts';
 
-const DAY_MS = 86_400_000;
 /** The largest acceptable difference between clocks, which decide when tokens, leases and certificates expire. */
 const CLOCKS_APART_MS = 1_000;
 /** The same for the clock of the machine that runs this check, which is often less exact. */

@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -12,7 +13,6 @@ const USERS_PRINTED_MAX = 3;
 /** Maximum number of inventory items that the command holds in memory. */
 const ITEMS_MAX = 2_000_000;
 const SECOND_MS = 1_000;
-const DAY_MS = 86_400_000;
 
 export const inventoryCommand: CommandTable = {
   inventory: {

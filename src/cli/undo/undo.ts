@@ -3,6 +3,7 @@
  * rollback has check-and-set. It stores no progress: a repeat compares each thing with its version from before the changes.
  */
 
+import { DAY_MS } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import { momentOf } from '../audit-queries/search-audits.ts';
 import type { Cli } from '../cli.ts';
@@ -19,7 +20,6 @@ import { isInUse, undoFolder, undoSecret } from './secrets.ts';
 import { Selection } from './selection.ts';
 import { SettingsUndo } from './settings.ts';
 
-const DAY_MS = 86_400_000;
 const REVOKED = 'Tokens, leases and the secret ids of deleted roles do not return';
 const UNSEEN =
   'Not checked: paths that your policies hide, moves, restores, metadata of secrets, writes to KV 1, and secrets and keys that were destroyed without a waiting time or before it';

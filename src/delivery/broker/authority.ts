@@ -6,9 +6,8 @@ import {
   signRootCertificate,
   toPem,
 } from '../../formats/x509/index.ts';
-import { hex, invalidRequest, type Random } from '../../lib/index.ts';
+import { DAY_MS, hex, invalidRequest, type Random } from '../../lib/index.ts';
 
-const DAY_MS = 86_400_000;
 const CA_DAYS = 3650;
 /** Certificates are backdated by this much, because the clocks of programs may be slow. */
 export const CLOCK_SKEW_MS = 3_600_000;

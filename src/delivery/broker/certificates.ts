@@ -12,7 +12,7 @@ import {
   signCertificate,
   toPem,
 } from '../../formats/x509/index.ts';
-import { type Random, RecentCache } from '../../lib/index.ts';
+import { DAY_MS, type Random, RecentCache } from '../../lib/index.ts';
 import {
   type BrokerAuthority,
   CLOCK_SKEW_MS,
@@ -22,7 +22,6 @@ import {
   signature,
 } from './authority.ts';
 
-const DAY_MS = 86_400_000;
 const HOST_DAYS = 30;
 const HOSTS_MAX = 1_000;
 

@@ -1,4 +1,4 @@
-import { type Clock, hex, type Random } from '../../lib/index.ts';
+import { type Clock, DAY_MS, hex, type Random } from '../../lib/index.ts';
 import { newKeyPair, softwareKey } from '../key-pairs/index.ts';
 import { noAltNames } from './alt-names.ts';
 import { signCertificate } from './certificate.ts';
@@ -7,7 +7,6 @@ import * as extensions from './extensions.ts';
 import { extendedKeyUsages } from './object-ids.ts';
 import { certificatePem, toPem } from './pem.ts';
 
-const DAY_MS = 86_400_000;
 const SERIAL_BYTES = 16;
 
 /** A self-signed certificate, for a service whose clients know which certificate to expect. */

@@ -1,4 +1,4 @@
-import { type Cancellation, type Clock, earliestMs } from '../../lib/index.ts';
+import { type Cancellation, type Clock, DAY_MS, earliestMs } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import {
   type BackupName,
@@ -35,7 +35,6 @@ export interface StoredBackup extends BackupName {
   readonly isExtra?: boolean;
 }
 
-const DAY_MS = 86_400_000;
 const MONTH_MS = 31 * DAY_MS;
 /** The clocks of two machines may differ by this much without either being wrong. */
 const AHEAD_MS_MAX = 60_000;

@@ -1,10 +1,9 @@
-import { type Reach, utf8Text } from '../../../lib/index.ts';
+import { DAY_MS, type Reach, utf8Text } from '../../../lib/index.ts';
 import { sendOutside } from '../../../outbound/egress/index.ts';
 import { responderAt } from './status.ts';
 
 const FETCH_MS = 10_000;
 const MINUTE_MS = 60_000;
-const DAY_MS = 24 * 60 * MINUTE_MS;
 /** First byte of a revocation list in DER. */
 const SEQUENCE = 0x30;
 

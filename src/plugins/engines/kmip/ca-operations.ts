@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { certificatePem } from '../../../formats/x509/index.ts';
-import { invalidRequest } from '../../../lib/index.ts';
+import { DAY_MS, invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
   type MessageOf,
@@ -15,7 +15,6 @@ import { flag, mountField as mount, recordNames, texts } from '../common-fields.
 import type { PrepareUse } from '../first-use.ts';
 import {
   certificatesIn,
-  DAY_MS,
   generateCa,
   keyOfCa,
   keyTypeOf,

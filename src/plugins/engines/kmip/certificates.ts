@@ -17,11 +17,10 @@ import {
   signCertificate,
   signRootCertificate,
 } from '../../../formats/x509/index.ts';
-import { hex, invalidRequest, type Random } from '../../../lib/index.ts';
+import { DAY_MS, hex, invalidRequest, type Random } from '../../../lib/index.ts';
 import { type ReadsMount, type RequesterContext, requesterOf } from '../../../vault/index.ts';
 import { cas, find, type GeneratedCa, requireConfig } from './records.ts';
 
-export const DAY_MS = 86_400_000;
 export const TTL_MS_MAX = 100 * 365 * DAY_MS;
 /** The clocks of appliances may be slow. */
 const BACKDATED_MS = 3_600_000;

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { invalidRequest } from '../../../lib/index.ts';
+import { DAY_MS, invalidRequest } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
@@ -14,7 +14,6 @@ import { flag, mountField as mount, recordNames, texts } from '../common-fields.
 import type { PrepareUse } from '../first-use.ts';
 import {
   certificatesIn,
-  DAY_MS,
   defaultBits,
   generateCa,
   keyTypeOf,

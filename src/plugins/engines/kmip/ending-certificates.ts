@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../../lib/index.ts';
 import {
   defineOperation,
   type Ending,
@@ -7,7 +8,7 @@ import {
   revision,
 } from '../../../vault/index.ts';
 import { mountField } from '../common-fields.ts';
-import { certificatesIn, DAY_MS } from './certificates.ts';
+import { certificatesIn } from './certificates.ts';
 import { allCas } from './declared-keys.ts';
 import { credentials } from './records.ts';
 

@@ -1,10 +1,10 @@
+import { DAY_MS } from '../../../lib/index.ts';
 import { identityKind } from '../../../vault/identity/index.ts';
 import { defineOperation, type Plugin, type ReadContext, revision } from '../../../vault/index.ts';
 import { NamespaceRecords } from '../../../vault/records/index.ts';
 
 const RECENT_MAX = 12;
 const FAVOURITES_MAX = 100;
-const DAY_MS = 86_400_000;
 const FORGOTTEN_MS = 180 * DAY_MS;
 
 interface Bookmarks {

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../../barrier/index.ts';
-import { invalidRequest, type Random, StrongroomError } from '../../../lib/index.ts';
+import { DAY_MS, invalidRequest, type Random, StrongroomError } from '../../../lib/index.ts';
 import type { Algorithm } from '../../../vault/identity/index.ts';
 import {
   SIGNING_ALGORITHMS as ALGORITHMS,
@@ -20,7 +20,6 @@ import { KEYS_MAX, putKey, signingKeys } from './issuer-records.ts';
 import { usersOfKey } from './key-users.ts';
 import { newPair, retired, rotated, type SigningKey } from './signing-key.ts';
 
-const DAY_MS = 86_400_000;
 const PERIOD_MS_MIN = 60_000;
 const PERIOD_MS_MAX = 3650 * DAY_MS;
 /** Maximum number of former keys of one name whose signatures are still valid. */

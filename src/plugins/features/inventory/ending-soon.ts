@@ -1,7 +1,7 @@
 import type { Uuid } from '../../../barrier/index.ts';
+import { DAY_MS } from '../../../lib/index.ts';
 import type { Ending } from '../../../vault/plugin/index.ts';
 
-const DAY_MS = 86_400_000;
 /** People are warned this long before something ends, and once more shortly before. */
 export const WARNINGS = { first: 14 * DAY_MS, last: 2 * DAY_MS } as const;
 /** KMIP clients get an earlier warning, because a new certificate often needs the restart of a database. */

@@ -1,6 +1,6 @@
+import { DAY_MS } from '../../../lib/index.ts';
 import type { SecretFacts } from '../../../vault/index.ts';
 
-const DAY_MS = 86_400_000;
 const PROBLEM_MS = 90 * DAY_MS;
 
 export type Problem = 'unowned' | 'old' | 'unread';

@@ -1,4 +1,4 @@
-import type { Cancellation } from '../../../lib/index.ts';
+import { type Cancellation, DAY_MS } from '../../../lib/index.ts';
 import type { MountRef, ReadContext } from '../../../vault/index.ts';
 import type { Ending } from '../../../vault/plugin/index.ts';
 import { endingTokens } from '../../../vault/tokens/index.ts';
@@ -10,7 +10,6 @@ import { type InventoryDeps, MountInventory } from './inventory-names.ts';
 import { type Age, ageOf, ages, isOver } from './problems.ts';
 import { type ReachDeps, type ReadableCounts, reachOf, Sample } from './reach.ts';
 
-const DAY_MS = 86_400_000;
 /** Later than anything expires. */
 const LAST_MS = Date.UTC(9999, 0);
 /** If more than this expires after the warning period, the namespace is surveyed daily instead of reading it all. */

@@ -1,5 +1,5 @@
 import { isInMount, kindOfKey, type Uuid } from '../../../barrier/index.ts';
-import { type Clock, earliestMs, hasCode, hex, type Random } from '../../../lib/index.ts';
+import { type Clock, DAY_MS, earliestMs, hasCode, hex, type Random } from '../../../lib/index.ts';
 import { BackgroundJob, type JobDeps } from '../../../lib/jobs/index.ts';
 import type { Metrics } from '../../../lib/telemetry/index.ts';
 import {
@@ -23,7 +23,6 @@ import { deleteLeakedValue } from './leaked-value.ts';
 import { LeakedValues } from './leaked-values.ts';
 import { recognisedSetting } from './recognised-namespaces.ts';
 
-const DAY_MS = 86_400_000;
 const LOOK_MS = 10_000;
 /** Check interval while no leak is open. It is long, because only old keys and records need attention then. */
 const CALM_MS = 10 * 60_000;

@@ -1,4 +1,4 @@
-import { invalidRequest, randomLetters } from '../../../lib/index.ts';
+import { DAY_MS, invalidRequest, randomLetters } from '../../../lib/index.ts';
 import { isRedirectAddress } from '../../../vault/identity/index.ts';
 import {
   type ImportContext,
@@ -22,8 +22,6 @@ import {
 import * as messages from './provider-messages.ts';
 import { type Application, dropClientId, putClientId } from './provider-records.ts';
 import { issuerOf } from './redeem-operation.ts';
-
-const DAY_MS = 86_400_000;
 
 /** Operations on providers, scopes, assignments and applications. */
 export function settingOperations(address: ClusterAddress): readonly Operation[] {

@@ -13,12 +13,11 @@ import {
   signed,
   signRootCertificate,
 } from '../../../formats/x509/index.ts';
-import { hex, type Random, StrongroomError } from '../../../lib/index.ts';
+import { DAY_MS, hex, type Random, StrongroomError } from '../../../lib/index.ts';
 import { bytesToSign, type Draft, type DraftTerms, timeText } from '../transcript/index.ts';
 import { AuthorityFolder } from './authority-folder.ts';
 import { intermediateProfile } from './intermediate-profile.ts';
 
-const DAY_MS = 86_400_000;
 /** Validity begins this much earlier, because the clock of an offline machine is set by hand. */
 const BACKDATE_MS = 300_000;
 const SERIAL_BYTES = 16;

@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../../lib/index.ts';
 import type { SignedHead } from '../../../plugins/audit-sinks/index.ts';
 import { type CommittedHead, headSchema } from '../../cluster/peers/peer-request.ts';
 import { encodeJson } from '../../cluster/records/system-records.ts';
@@ -11,7 +12,6 @@ const RECENT_COUNT = 64;
 const HOURLY_COUNT = 72;
 const DAILY_COUNT = 366;
 const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 /** The most records that the heads of one sink take. */
 export const HEADS_A_SINK_MAX = RECENT_COUNT + HOURLY_COUNT + DAILY_COUNT;
 

@@ -1,11 +1,10 @@
-import { type Cancellation, hasCode } from '../../../lib/index.ts';
+import { type Cancellation, DAY_MS, hasCode } from '../../../lib/index.ts';
 import { parsePackName } from '../backup-name.ts';
 import type { BackupStorage, StoredFile } from '../storage/backup-storage.ts';
 import { backupsAmong } from '../stored-backups.ts';
 import { KnownPieces } from './known-pieces.ts';
 import { type Pack, type PieceList, readList } from './piece-list.ts';
 
-const DAY_MS = 86_400_000;
 /** Pieces in older packs are sent again even if they did not change. This limits the harm of one damaged pack. */
 const PACK_AGE_MAX_MS = 7 * DAY_MS;
 /** Limit for the packs of one backup, because a restore reads all of them at the same time. */

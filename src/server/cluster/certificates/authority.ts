@@ -14,6 +14,7 @@ import {
 } from '../../../formats/x509/index.ts';
 import {
   type Clock,
+  DAY_MS,
   earliestMs,
   hex,
   latestMs,
@@ -31,7 +32,6 @@ import {
 import { derOfPem, pemText } from './pem-text.ts';
 import { checkRequest } from './request.ts';
 
-const DAY_MS = 24 * 3600 * 1000;
 const CA_DAYS = 3650;
 const NODE_DAYS = 90;
 /** Certificates begin in the past, so that a node whose clock is a little slow accepts them. */

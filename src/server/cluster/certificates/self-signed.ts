@@ -7,13 +7,12 @@ import {
   sequence,
   signCertificate,
 } from '../../../formats/x509/index.ts';
-import { hex, SystemRandom } from '../../../lib/index.ts';
+import { DAY_MS, hex, SystemRandom } from '../../../lib/index.ts';
 import { readClusterKey, signature } from './cluster-key.ts';
 import { namesForHosts } from './names.ts';
 import { pemText } from './pem-text.ts';
 
 const SERIAL_BYTES = 16;
-const DAY_MS = 24 * 3600 * 1000;
 
 /** A certificate that no CA has signed, for a node without a usable one. The other side must know it or its key. */
 export async function selfSigned(

@@ -3,6 +3,7 @@ import type { Barrier } from '../../../barrier/index.ts';
 import {
   type Cancellation,
   type Clock,
+  DAY_MS,
   earliestMs,
   invalidRequest,
   type Random,
@@ -39,7 +40,6 @@ import type { Member } from '../../cluster/records/member.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
 
 const WRITE_MS = 15_000;
-const DAY_MS = 24 * 3600 * 1000;
 /** By default, clients and nodes that are off have this long to switch to the new CA. */
 export const PREVIOUS_CA_MS = 7 * DAY_MS;
 /** Limit for that period. A certificate of the previous CA that is due for renewal has 30 days left at most. */

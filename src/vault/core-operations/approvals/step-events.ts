@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../../lib/index.ts';
 import type { RecordKind } from '../../plugin/plugin.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
@@ -45,7 +46,6 @@ export const nobodyListens: StepListener = {
 type RecordsOwner = Pick<MountRef, 'area'>;
 type Duty = Parameters<NonNullable<RecordKind['ended']>>[0];
 
-const DAY_MS = 86_400_000;
 /** How long a notification is retried. A receiver that is down for longer misses it. */
 const RETENTION_MS = 7 * DAY_MS;
 

@@ -1,4 +1,4 @@
-import { type Clock, invalidRequest } from '../../../lib/index.ts';
+import { type Clock, DAY_MS, invalidRequest } from '../../../lib/index.ts';
 import { revision } from '../../plugin/messages/common-fields.ts';
 import { message } from '../../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
@@ -9,7 +9,6 @@ import type { StorageAccess } from '../../storage/storage-access.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
 import type { SealControls } from './seal-controls.ts';
 
-const DAY_MS = 86_400_000;
 /** The shortest rotation interval, as in Vault, because each rotation encrypts everything again. */
 const INTERVAL_MS_MIN = DAY_MS;
 const INTERVAL_MS_MAX = 3650 * DAY_MS;

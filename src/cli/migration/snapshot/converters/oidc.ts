@@ -1,5 +1,5 @@
 /** Converts the keys and roles of identity tokens, and the OpenID providers with their clients. */
-import { invalidRequest, type Payload } from '../../../../lib/index.ts';
+import { DAY_MS, invalidRequest, type Payload } from '../../../../lib/index.ts';
 import { eachEntry, type Item, msOfNs, msOfTime, type OldMount } from '../converter.ts';
 import type { OldStorage } from '../reader/old-storage.ts';
 import { settingItems } from './stored-setting.ts';
@@ -36,7 +36,6 @@ interface OldProvider {
   readonly scopes_supported: Texts;
 }
 
-const DAY_MS = 86_400_000;
 /** Every namespace has these. They only come if they were changed or used, so that they don't collide with ours. */
 const BUILT_IN = {
   key: JSON.stringify(['RS256', DAY_MS, DAY_MS, ['*']]),

@@ -1,4 +1,4 @@
-import { invalidRequest } from '../../../../lib/index.ts';
+import { DAY_MS, invalidRequest } from '../../../../lib/index.ts';
 import {
   asDuty,
   changedFields,
@@ -25,7 +25,6 @@ import { accounts, kinds } from '../records.ts';
 import { requireOnlyOne } from '../same-account.ts';
 import { type AccountSet, checkOuts, setFields, sets } from './set-records.ts';
 
-const DAY_MS = 86_400_000;
 const defaults = { ttlMs: DAY_MS, maxTtlMs: DAY_MS };
 const LOOKUP_TIMEOUT_MS = 10_000;
 /** How many passwords of a library are rotated at the same time, after the first one has succeeded. */

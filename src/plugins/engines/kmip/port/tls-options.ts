@@ -12,8 +12,8 @@ import {
   sequence,
   toPem,
 } from '../../../../formats/x509/index.ts';
-import type { Random } from '../../../../lib/index.ts';
-import { certificatesIn, DAY_MS, issueCertificate, keyOfCa } from '../certificates.ts';
+import { DAY_MS, type Random } from '../../../../lib/index.ts';
+import { certificatesIn, issueCertificate, keyOfCa } from '../certificates.ts';
 import type { portSettings } from '../clients.ts';
 import type { GeneratedCa } from '../records.ts';
 

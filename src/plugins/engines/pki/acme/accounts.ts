@@ -1,4 +1,4 @@
-import { newUuid } from '../../../../lib/index.ts';
+import { DAY_MS, newUuid } from '../../../../lib/index.ts';
 import {
   deleteRecord,
   readRecord,
@@ -15,7 +15,6 @@ import { type Account, accountOf, accountUrl, requireAccount } from './sender.ts
 import type { AcmeReply, AcmeRequest } from './serve.ts';
 import { fieldsIn, signedMessageOf } from './signed-message.ts';
 
-const DAY_MS = 86_400_000;
 /**
  * How long an account without a certificate is stored. It may be abandoned, but it may also belong to a client whose
  * names are not ready yet, and clients don't register again by themselves.

@@ -4,7 +4,7 @@ import {
   type ReadRequest,
   readRequest,
 } from '../../../../formats/x509/index.ts';
-import { hasCode, StrongroomError } from '../../../../lib/index.ts';
+import { DAY_MS, hasCode, StrongroomError } from '../../../../lib/index.ts';
 import { lifeTimes, type MountRef, type ProcedureContext } from '../../../../vault/index.ts';
 import type { WantedNames } from '../allowed-names.ts';
 import { signPlanned } from '../issue-certificate.ts';
@@ -31,7 +31,6 @@ import { accountOf, requireAccount } from './sender.ts';
 import type { AcmeReply, AcmeRequest } from './serve.ts';
 import { bytesOf } from './signed-message.ts';
 
-const DAY_MS = 86_400_000;
 /** How long the certificate can be downloaded from its order. */
 const FETCHED_MS = 7 * DAY_MS;
 /** The maximum length of a common name (RFC 5280, appendix A). */

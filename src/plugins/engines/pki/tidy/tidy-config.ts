@@ -1,3 +1,4 @@
+import { DAY_MS } from '../../../../lib/index.ts';
 import { type MessageOf, type MessageSpec, MountRecords } from '../../../../vault/index.ts';
 import { enables, flag } from '../../common-fields.ts';
 import { shortDuration } from '../crl/crl-config.ts';
@@ -6,7 +7,6 @@ import { pkiSetting } from '../pki-setting.ts';
 import { kinds } from '../records.ts';
 
 const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 
 const duration = (about: string) => ({ type: 'uint64', about }) as const;
 
