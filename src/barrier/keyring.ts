@@ -189,7 +189,7 @@ export function addNamespaceKeys(
     if (content.namespaceKeys.size >= NAMESPACES_MAX) {
       throw new StrongroomError(
         'barrier.keyring-full',
-        `Cannot add a namespace: the keyring holds ${NAMESPACES_MAX}, its limit until every node is reachable and runs a release with data format 4; update, start or remove the other nodes`,
+        `Cannot add a namespace: the keyring holds ${NAMESPACES_MAX}, which is its limit`,
       );
     }
     content.namespaceKeys.set(hex(namespace), random.bytes(KEY_BYTES));

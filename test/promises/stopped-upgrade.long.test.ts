@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setDefaultCACertificates } from 'node:tls';
 import { expect, test } from 'vitest';
 import type { NodeProcess } from '../../chaos/index.ts';
+import type { StrongroomClient } from '../../src/client/index.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { buildRelease, programIn } from './build-release.ts';
@@ -12,7 +13,8 @@ import { Dice, times } from './comparison/trial.ts';
 import { withoutExceptions } from './exceptions.ts';
 import { inProcess } from './in-process.ts';
 import { hasSucceeded, http, nameOf, runStep, type Step } from './recording/steps.ts';
-import { RELEASE_020 } from './releases.ts';
+import { lastRelease, RELEASE_020 } from './releases.ts';
+import { restartAllWith, restartWith } from './restart-with.ts';
 
 const present = programIn('.');
 const THE_WAY = 'stop all nodes';
@@ -23,9 +25,9 @@ const ONLY_KV =
   'path "sys/mounts/*" { capabilities = ["create", "update"], allowed_parameters = { type = ["kv"] } }';
 const BATCH = { type: 'batch', policies: ['default'], ttl: '9h' };
 
-async function startOld() {
+async function startOld(voters: number) {
   const program = programIn(await buildRelease(RELEASE_020));
-  const cluster = await TestCluster.start({ voters: 3, replicas: ['west'], program });
+  const cluster = await TestCluster.start({ voters, replicas: ['west'], program });
   setDefaultCACertificates([await readFile(cluster.caFile, 'utf8')]);
   const client = await cluster.client();
   const kept = new Map([['root', cluster.rootToken]]);
@@ -75,6 +77,19 @@ async function storeTrials({ cluster, kept, send }: Old) {
   };
 }
 
+async function addTenant(client: StrongroomClient, namespace: string): Promise<void> {
+  await client.call('namespace.create', { path: namespace });
+  await client.call('policy.put', { name: 'kv', policy: ONLY_KV }, { namespace });
+}
+
+async function expectOnlyKv2(client: StrongroomClient, namespace: string): Promise<void> {
+  const { token } = await client.call('token.create', { policies: ['kv'] }, { namespace });
+  const mount = (type: string) =>
+    client.call('namespace.mount', { path: crypto.randomUUID(), type }, { namespace, token });
+  await mount('kv');
+  await expect(mount('kv1')).rejects.toMatchObject({ code: 'auth.permission-denied' });
+}
+
 async function expectRefusedAlone({ cluster, program }: Old, node: NodeProcess): Promise<void> {
   const notes = () =>
     Promise.all(['format.json', 'identity.json'].map((file) => readFile(join(node.dataDir, file))));
@@ -101,13 +116,10 @@ async function killMigrating(nodes: readonly NodeProcess[]): Promise<NodeProcess
 }
 
 test('three voters and a replica of 0.2.0 are stopped and upgraded, and decide as before, also after a kill and a restore', async () => {
-  const old = await startOld();
+  const old = await startOld(3);
   const { cluster, client, program, send, ok } = old;
   const differencesAt = await storeTrials(old);
-  for (const namespace of times(TENANTS, (at) => `tenant-${at}`)) {
-    await client.call('namespace.create', { path: namespace });
-    await client.call('policy.put', { name: 'kv', policy: ONLY_KV }, { namespace });
-  }
+  for (let at = 0; at < TENANTS; at++) await addTenant(client, `tenant-${at}`);
   await send(http('POST auth/token/create', BATCH, { keep: { batch: 'auth.client_token' } }));
   await send(http('POST auth/apps/role/leaver', { token_ttl: '1h' }));
   const snapshot = join(cluster.folder, 'before.snap');
@@ -130,29 +142,56 @@ test('three voters and a replica of 0.2.0 are stopped and upgraded, and decide a
   await replica.start();
   await cluster.untilSettled();
 
-  const mountsKv1 = async (namespace: string) => {
-    const { token } = await client.call('token.create', { policies: ['kv'] }, { namespace });
-    return await client.call('namespace.mount', { path: 'one', type: 'kv1' }, { namespace, token });
-  };
-  const denied = { code: 'auth.permission-denied' };
   const lookUpBatch = http('GET auth/token/lookup-self', undefined, { token: 'batch' });
   for (const node of cluster.nodes) {
     expect(await differencesAt(node)).toEqual([]);
     expect(await send(lookUpBatch, node)).toSatisfy(hasSucceeded);
   }
-  for (let at = 0; at < TENANTS; at++)
-    await expect(mountsKv1(`tenant-${at}`)).rejects.toMatchObject(denied);
+  for (let at = 0; at < TENANTS; at++) await expectOnlyKv2(client, `tenant-${at}`);
 
   await ok(`restore namespace tenant-0 --as copy --yes --from ${snapshot}`);
-  await expect(mountsKv1('copy')).rejects.toMatchObject(denied);
+  await expectOnlyKv2(client, 'copy');
   await send(http('DELETE auth/apps/role/leaver'));
   await ok(`operator snapshot restore --yes ${snapshot}`);
   await cluster.untilSettled();
   expect(await differencesAt(replica)).toEqual([]);
-  await expect(mountsKv1('tenant-0')).rejects.toMatchObject(denied);
+  await expectOnlyKv2(client, 'tenant-0');
   expect(await send(http('GET auth/apps/role/leaver'))).toMatchObject({ status: 404 });
 
   await replica.stop();
   replica.useProgram(program);
   await expect(replica.start()).rejects.toThrow('knows formats up to 4');
 }, 1_200_000);
+
+test('a replica that is updated first says what it waits for, and a state that the last release replaced is migrated, too', async () => {
+  const { cluster, client, ok } = await startOld(1);
+  const [voter, replica] = [cluster.node(1), cluster.node(2)];
+  await addTenant(client, 'tenant');
+  const last = programIn(await buildRelease(lastRelease));
+  await restartAllWith(cluster, last);
+  const snapshot = join(cluster.folder, 'last.snap');
+  for (const line of [
+    'finish-upgrade --yes',
+    `snapshot save ${snapshot}`,
+    `snapshot restore --yes ${snapshot}`,
+  ])
+    await ok(`operator ${line}`, last);
+
+  await replica.stop();
+  replica.useProgram(present);
+  await replica.start();
+  const outputAt = async ({ ready }: NodeProcess, line: string) =>
+    Object.values(
+      await strongroom(cluster, line.split(' '), { STRONGROOM_ADDR: ready.apiAddress }),
+    ).join();
+  await expect.poll(() => outputAt(replica, 'status')).toContain('update a voter');
+  expect(await outputAt(voter, 'operator members list')).toContain('update a voter');
+  await restartWith(cluster, voter, present);
+  await expectOnlyKv2(client, 'tenant');
+
+  const [state] = (await client.call('cluster.replacedStates', {})).states;
+  await ok(`restore namespace tenant --as copy --yes --from state-${state?.id}`);
+  await expectOnlyKv2(client, 'copy');
+  await ok(`operator snapshot take-back ${state?.id} --yes`);
+  await expectOnlyKv2(client, 'tenant');
+});

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import {
   addNamespaceKey,
   namespaceKeyRecord,
@@ -7,13 +7,14 @@ import {
   type Uuid,
 } from '../../../src/barrier/index.ts';
 import { FORMAT_MIN, SeededRandom, StrongroomError, systemClock } from '../../../src/lib/index.ts';
-import { quietLogger } from '../../../src/lib/telemetry/index.ts';
+import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import {
   type SystemCommit,
   SystemRecords,
 } from '../../../src/server/cluster/records/system-records.ts';
 import { allowedFormat, formatNote } from '../../../src/server/cluster/upgrades/formats-in-use.ts';
 import { contextOf } from '../../../src/server/keys/keyring-keeper.ts';
+import { Migration } from '../../../src/server/migration/migration.ts';
 import { migrate, needsMigration } from '../../../src/server/migration/steps.ts';
 import { Gate } from '../../../src/server/serving/gate.ts';
 import {
@@ -155,4 +156,30 @@ test('the data of 0.2.1 is served at once, and gets no marks', async () => {
   await migrate(leader(), signal);
   expect(needsMigration(leader())).toBe(false);
   expect(marks()).toEqual([undefined, undefined]);
+});
+
+test('a leader whose marks fail reports why and counts as unfit, until a later attempt succeeds', async () => {
+  const { gate, apply, leader } = await startOld();
+  let isFull = true;
+  await using migration = new Migration({
+    ...leader(async (transaction) => {
+      if (isFull) throw new StrongroomError('store.disk-full', 'The disk is full');
+      return apply(transaction);
+    }),
+    gate,
+    participation: {
+      raft: undefined,
+      isLeader: () => true,
+      onLeading: () => () => {},
+      freshen: () => Promise.resolve(),
+    },
+    isFit: () => true,
+    query: () => Promise.reject(new Error('It leads itself')),
+    log: quietLogger,
+    metrics: quietMetrics,
+  });
+  await vi.waitFor(() => expect(migration.unfitness()?.because).toContain('store.disk-full'));
+  isFull = false;
+  await vi.waitFor(() => expect(migration.obstacle()).toBe(''));
+  expect(migration.unfitness()).toBeUndefined();
 });
