@@ -26,7 +26,10 @@ test('a cluster whose CA key the first release has lost gets a new CA, and admit
   expect((await client.call('seal.status', {})).caKey).toBe('lost');
   const asked = { kind: 'replica', region: 'local', ttlMs: 600_000 };
   const { joinToken: token } = await client.call('cluster.createJoinToken', asked);
-  await expect(cluster.join({ token, kind: 'replica' })).rejects.toThrow(/rotate ca/);
+  await expect(cluster.join({ token, kind: 'replica', program })).rejects.toThrow('stop all nodes');
+  await expect(cluster.join({ token, kind: 'replica', program: present })).rejects.toThrow(
+    /rotate ca/,
+  );
 
   const voters = cluster.nodes.slice(0, 3);
   const both = (await client.call('seal.rotateCa', {})).ca?.certificates ?? '';
@@ -62,7 +65,7 @@ test('a cluster whose CA key the first release has lost gets a new CA, and admit
   await Promise.all(voters.map((node) => node.start()));
   await writeFile(cluster.caFile, both);
   const again = await after.call('cluster.createJoinToken', asked);
-  await cluster.join({ token: again.joinToken, kind: 'replica' });
+  await cluster.join({ token: again.joinToken, kind: 'replica', program: present });
   await eventually(async () => {
     const { members } = await after.call('cluster.status', {});
     return members.filter(({ healthy }) => healthy).length === 4;

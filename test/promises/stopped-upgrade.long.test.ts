@@ -170,12 +170,10 @@ test('a replica that is updated first says what it waits for, and a state that t
   const last = programIn(await buildRelease(lastRelease));
   await restartAllWith(cluster, last);
   const snapshot = join(cluster.folder, 'last.snap');
-  for (const line of [
-    'finish-upgrade --yes',
-    `snapshot save ${snapshot}`,
-    `snapshot restore --yes ${snapshot}`,
-  ])
-    await ok(`operator ${line}`, last);
+  await ok('operator finish-upgrade --yes', last);
+  await ok('deleted waiting-time --set 7d', last);
+  await ok(`operator snapshot save ${snapshot}`, last);
+  await ok(`operator snapshot restore --yes ${snapshot}`, last);
 
   await replica.stop();
   replica.useProgram(present);
@@ -190,7 +188,7 @@ test('a replica that is updated first says what it waits for, and a state that t
   await expectOnlyKv2(client, 'tenant');
 
   const [state] = (await client.call('cluster.replacedStates', {})).states;
-  await ok(`restore namespace tenant --as copy --yes --from state-${state?.id}`);
+  await ok(`restore namespace tenant --as copy --yes --from cluster:state-${state?.id}`);
   await expectOnlyKv2(client, 'copy');
   await ok(`operator snapshot take-back ${state?.id} --yes`);
   await expectOnlyKv2(client, 'tenant');

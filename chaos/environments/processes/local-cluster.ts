@@ -203,9 +203,12 @@ export class LocalCluster implements AsyncDisposable {
    * Starts another node with an existing join token.
    * @throws Error with the end of its log if the cluster refuses it.
    */
-  async join(placement: Partial<Placement> & { readonly token: string }): Promise<NodeProcess> {
-    const { kind = 'voter', region = 'local', token } = placement;
+  async join(
+    placement: Partial<Placement> & { readonly token: string; readonly program?: string },
+  ): Promise<NodeProcess> {
+    const { kind = 'voter', region = 'local', token, program } = placement;
     const node = await this.#layOutLate({ kind, region });
+    if (program !== undefined) node.useProgram(program);
     writeSecret(node.tokenFile, token);
     try {
       await node.start();

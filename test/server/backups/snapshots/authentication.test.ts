@@ -10,11 +10,15 @@ import { decodeEnvelope, encodeEnvelope } from '../../../../src/seal/envelope.ts
 import { slotRecord } from '../../../../src/seal/records.ts';
 import { contextOf } from '../../../../src/server/keys/keyring-keeper.ts';
 import { rotateRoot } from '../../../../src/server/keys/rotate-root.ts';
-import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../../src/vault/index.ts';
+import {
+  ALLOWED_FORMAT_RECORD,
+  KEYRING_RECORD,
+  ROOT_NAMESPACE,
+} from '../../../../src/vault/index.ts';
 import { locationOf } from '../../../barrier/fixture.ts';
 import { CLUSTER_ID } from '../../../harness/seal.ts';
 import { edited, hasKey, partsOf, withNewHash, withoutMac } from './edited-file.ts';
-import { startKeeper } from './keeper-fixture.ts';
+import { signal, startKeeper } from './keeper-fixture.ts';
 
 type Keeper = Awaited<ReturnType<typeof startKeeper>>;
 const KEYRING = systemKey(KEYRING_RECORD);
@@ -86,6 +90,7 @@ it('a file of an earlier release restores with a warning, and a later one cannot
   const root = keeper.keyring.root ?? assert.fail();
   using earlier = addNamespaceKey(newKeyring(random), ROOT_NAMESPACE, random);
   await put(keeper, KEYRING, sealKeyring(root.key, earlier, contextOf(CLUSTER_ID, root), random));
+  await keeper.records.update(new Map([[ALLOWED_FORMAT_RECORD, undefined]]), signal);
   keeper.keyring.renew();
   await putSecret(keeper, 'before');
   const old = await edited(await keeper.save(), { header: withoutMac });
