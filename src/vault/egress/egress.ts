@@ -31,8 +31,12 @@ type NetworkList = readonly string[];
 /**
  * Stored with the addresses of a setting, as `isOutsideOnlyAfter` decides. Unless it is false, they must not lead to the
  * node's own machine. Addresses that were written under a profile's networks have those, and the time.
+ * A record without it was stored before its kind had a guard, so in a namespace it has no exception.
  */
-export type OutsideOnly = boolean | { readonly networks: NetworkList; readonly atMs: number };
+export type OutsideOnly =
+  | boolean
+  | { readonly networks: NetworkList; readonly atMs: number }
+  | undefined;
 
 type RevokedLease = Pick<LeaseRecord, 'networks' | 'movedUnder'> & { readonly issuedAtMs?: number };
 
@@ -100,11 +104,11 @@ export class Egress {
    *   the exception then covers all names of this machine.
    */
   reach(
-    setting: { readonly isOutsideOnly: OutsideOnly },
+    setting: { readonly isOutsideOnly?: OutsideOnly },
     addresses: readonly string[],
     { namesMembers = false }: { readonly namesMembers?: boolean | undefined } = {},
   ): Reach {
-    const { isOutsideOnly } = setting;
+    const { isOutsideOnly = !this.#isRoot } = setting;
     const { allowAddresses } = this.#source;
     if (typeof isOutsideOnly === 'object' && isOutsideOnly.atMs >= this.#issuedAtMs)
       return this.#limited([], allowAddresses, { writtenUnder: isOutsideOnly.networks });

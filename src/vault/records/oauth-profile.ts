@@ -44,7 +44,7 @@ export interface TrustedIssuer {
 /** Returns a profile's settings for the keys of its issuer. */
 export function trustedIssuer(profile: OAuthProfile): TrustedIssuer {
   const { supportedAlgorithms: algorithms, clockSkewLeewayMs: leewayMs } = profile;
-  const { jwksUri, jwksCaPem, publicKeys, isOutsideOnly = false } = profile;
+  const { jwksUri, jwksCaPem, publicKeys, isOutsideOnly } = profile;
   return { jwksUri, jwksCaPem, publicKeys, algorithms, leewayMs, isOutsideOnly };
 }
 

@@ -12,11 +12,16 @@ import {
   azureEngine,
   databaseEngine,
   googleEngine,
+  pkiEngine,
   RotationHooks,
   rabbitmqEngine,
 } from '../../../src/plugins/engines/index.ts';
-import { closedEgress } from '../../../src/vault/egress/egress.ts';
-import { ROOT_NAMESPACE } from '../../../src/vault/records/record-areas.ts';
+import { acmeConfig } from '../../../src/plugins/engines/pki/acme/acme-config.ts';
+import { kinds } from '../../../src/plugins/engines/pki/records.ts';
+import { closedEgress, type Egress } from '../../../src/vault/egress/egress.ts';
+import { mountAt } from '../../../src/vault/mounts/mount-at.ts';
+import type { MountRef } from '../../../src/vault/records/mount-record.ts';
+import { encodeRecord, ROOT_NAMESPACE } from '../../../src/vault/records/record-areas.ts';
 import { startYieldingBroker } from '../../harness/outside.ts';
 import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 
@@ -38,7 +43,7 @@ beforeAll(async () => {
   ];
   v = await startVault({
     kv: { hooks },
-    plugins: [...clouds, acmeEngine(), databaseEngine(), rabbitmqEngine(), jwt('jwt')],
+    plugins: [...clouds, acmeEngine(), databaseEngine(), pkiEngine(), rabbitmqEngine(), jwt('jwt')],
     allowAddresses: new Networks(['127.0.0.9']),
   });
 });
@@ -105,6 +110,18 @@ describe('the rule for addresses', () => {
       ...usual,
     ]);
     expect(allowedBy(egress.reach(exception, ['/run/own.sock']))).toContain('/');
+  });
+
+  it('gives a resolver that was stored before its guard no exception, except in the root namespace', async () => {
+    const { uuid, egress } = await tenantWith('pki');
+    using storage = v.core.storage.transaction();
+    const mount = mountAt(storage, uuid, 'it')?.mount as MountRef;
+    storage.put(mount.area(kinds.config), ['acme'], encodeRecord({ dnsResolver: '127.0.0.1:53' }));
+    const config = acmeConfig({ storage, mount });
+    const allows = (from: Egress) => from.reach(config, [config.dnsResolver]).allows('127.0.0.1');
+    expect(config.dnsResolver).toBe('127.0.0.1:53');
+    expect(allows(egress)).toBe(false);
+    expect(allows(v.core.egress.of(ROOT_NAMESPACE))).toBe(true);
   });
 
   it("allows only a profile's networks, whatever exceptions there are, and never a metadata address", async () => {

@@ -8,7 +8,7 @@ const ORDINARY = 'ldaps://directory.team.example';
 function isGuarded(
   author: string,
   request: { readonly url?: string },
-  before?: { readonly url: string; readonly isOutsideOnly: boolean },
+  before?: { readonly url: string; readonly isOutsideOnly?: boolean },
 ) {
   const c = { namespace: { path: TENANT }, caller: { namespace: { path: author } } };
   const after = { url: 'ldap://127.0.0.1', ...before, ...request };
@@ -49,4 +49,10 @@ it("an earlier release's exception for a name lasts until a tenant writes the se
   const before = { url: ORDINARY, isOutsideOnly: false };
   expect(isGuarded(OPERATOR, { url: ORDINARY }, before)).toBe(false);
   expect(isGuarded(TENANT, {}, before)).toBe(true);
+});
+
+it('a record from before the guard gets an exception only if the operator sends its address', () => {
+  const before = { url: 'ldap://127.0.0.1' };
+  expect(isGuarded(OPERATOR, {}, before)).toBe(true);
+  expect(isGuarded(OPERATOR, before, before)).toBe(false);
 });

@@ -155,7 +155,7 @@ export class RevokedCertificates {
 
   /** Downloads a newer list. A failed download is retried, and meanwhile the stored list stays in use. */
   async fetchAgain(...[{ mount, nowMs, transact }, [name = ''], value]: Ending): Promise<void> {
-    const { url: from, isOutsideOnly = false } = lists.decode(value);
+    const { url: from, isOutsideOnly } = lists.decode(value);
     if (from === undefined) return;
     const stored = await this.#fetch(mount, from, isOutsideOnly, nowMs);
     await transact((storage) => this.#store(storage, mount, name, stored));

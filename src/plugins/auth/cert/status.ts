@@ -123,7 +123,7 @@ export class OcspQueries {
   }
 
   async #query(
-    { ocspThisUpdateMaxAgeMs: ageMsMax = 0, isOutsideOnly = false }: OcspSettings,
+    { ocspThisUpdateMaxAgeMs: ageMsMax = 0, isOutsideOnly }: OcspSettings,
     { address, isChosen, ...request }: RequestedResponder,
   ): Promise<Status> {
     const { signal, nowMs, mount } = this.#c;

@@ -67,7 +67,7 @@ const configOfType = (type: string) =>
     kind: kinds.config,
     fields,
     http: { fixed },
-    defaults: { stateKey: '', isOutsideOnly: false },
+    defaults: { stateKey: '' },
     setting: {
       credentials: {
         fields: ['oidcClientSecret'],

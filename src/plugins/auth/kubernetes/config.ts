@@ -46,7 +46,6 @@ export const kubernetesConfig = new MountSetting<KubernetesConfig>({
   kind: kinds.config,
   fields,
   http: { fixed },
-  defaults: { isOutsideOnly: false },
   readableFields: { tokenReviewerJwtSet: { type: 'bool', about: 'Whether it is set' } },
   describe: ({ tokenReviewerJwt }) => ({ tokenReviewerJwtSet: tokenReviewerJwt !== '' }),
   setting: {

@@ -93,7 +93,7 @@ const defaults = {
   denyNullBind: true,
   connectionTimeoutMs: 10_000,
   requestTimeoutMs: 10_000,
-  isOutsideOnly: false,
+  isOutsideOnly: undefined,
   ...settingsFrom({}, undefined),
 };
 

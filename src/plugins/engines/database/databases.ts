@@ -150,7 +150,7 @@ export class Databases {
   }
 
   #reachOf(egress: Egress, connection: Reached): Reach {
-    const { plugin, isOutsideOnly = false } = connection;
+    const { plugin, isOutsideOnly } = connection;
     if (!this.isBuiltIn(plugin)) egress.requireAnyNetwork();
     const { namesMembers } = this.kindOf(plugin);
     return egress.reach({ isOutsideOnly }, this.addressesOf(connection), { namesMembers });

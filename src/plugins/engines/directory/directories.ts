@@ -88,5 +88,5 @@ export class Directories {
 }
 
 function reachOf(egress: Egress, config: ReachedConfig): Reach {
-  return egress.reach({ isOutsideOnly: false, ...config }, urlsOf(config));
+  return egress.reach(config, urlsOf(config));
 }

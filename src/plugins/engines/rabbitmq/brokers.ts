@@ -50,6 +50,6 @@ export class Brokers {
   }
 }
 
-function reachOf(egress: Egress, { isOutsideOnly = false, uri }: Broker): Reach {
+function reachOf(egress: Egress, { isOutsideOnly, uri }: Broker): Reach {
   return egress.reach({ isOutsideOnly }, [uri]);
 }

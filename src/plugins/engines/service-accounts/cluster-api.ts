@@ -38,7 +38,7 @@ export class ClusterApi {
    * @throws StrongroomError `request.invalid` if no address is configured and the vault does not run in a pod.
    */
   static async of(config: ClusterConfig, egress: Egress): Promise<ClusterApi> {
-    const { isOutsideOnly = false, serviceAccountJwt } = config;
+    const { isOutsideOnly, serviceAccountJwt } = config;
     if (serviceAccountJwt === '')
       egress.requireIdentity('kubernetes', { instead: 'service_account_jwt' });
     const host = config.kubernetesHost || podApiServer();

@@ -18,9 +18,7 @@ interface AddressChange<Address extends string, Bound extends string> {
   /** Whether the addresses need an exception, if the fields are not URLs. */
   readonly isLocal?: (() => boolean) | undefined;
   readonly request: Fields<Address>;
-  readonly before:
-    | (Fields<Address | Bound> & { readonly isOutsideOnly?: OutsideOnly | undefined })
-    | undefined;
+  readonly before: (Fields<Address | Bound> & { readonly isOutsideOnly?: OutsideOnly }) | undefined;
   readonly after: Fields<Address | Bound>;
 }
 
@@ -54,7 +52,7 @@ function lacksException<Address extends string, Bound extends string>(
     if (before?.isOutsideOnly !== false) return true;
     return ![...addresses, ...boundTo].every(isSame) || !needsException();
   }
-  const wasGuarded = Boolean(before?.isOutsideOnly);
+  const wasGuarded = before !== undefined && before.isOutsideOnly !== false;
   // Earlier releases granted exceptions for any name, and DNS may rightly lead it to this machine.
   if (before !== undefined && !wasGuarded && addresses.every(isSame)) return false;
   const sent = inUse.filter((name) => Boolean(request[name]));

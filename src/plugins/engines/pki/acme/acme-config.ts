@@ -61,7 +61,6 @@ const setting = pkiSetting<StoredConfig>('acme', {
     defaultDirectoryPolicy: 'sign-verbatim',
     eabPolicy: 'not-required',
     nonceKey: '',
-    isOutsideOnly: false,
     maxTtlMs: MAX_TTL_MS,
   },
   describe: inForce,
