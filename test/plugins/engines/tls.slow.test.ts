@@ -89,7 +89,7 @@ describe('over TLS the vault checks the certificate before it sends its password
   });
 });
 
-describe('without a TLS option, no readable password goes to an unverified remote', () => {
+describe('without a TLS option, the vault does not log in at an unverified remote', () => {
   /** This is 127.0.0.1, in a spelling that the vault takes for another machine. */
   const REMOTE = '127.1';
   const LOGIN = '{{username}}:{{password}}';
@@ -106,31 +106,16 @@ describe('without a TLS option, no readable password goes to an unverified remot
     });
   type Login = { readonly username: string; readonly password: string };
 
-  it.runIf(hasPostgres)('PostgreSQL that asks for one', async () => {
-    await using server = await startPostgres([], 'password', identity);
+  it.runIf(hasPostgres).each([
+    ['without TLS', false],
+    ['with a certificate of an unknown CA', true],
+  ])('PostgreSQL %s, not even with SCRAM', async (_, hasTls) => {
+    await using server = await startPostgres([], 'scram-sha-256', hasTls ? identity : undefined);
     const connectionUrl = `postgresql://${LOGIN}@${REMOTE}:${server.port}/postgres`;
-    const put = (settings: object) => connect('postgresql', server, { connectionUrl, ...settings });
-    await expect(put({})).rejects.toThrow('would get a password in clear');
-    await put({ connectionUrl: `${connectionUrl}?sslmode=prefer` });
-    await put({ tlsCa: identity.ca });
-  });
-
-  it.runIf(hasPostgres)('PostgreSQL, which still works with hashes', async () => {
-    await using server = await startPostgres();
-    const connectionUrl = `postgresql://${LOGIN}@${REMOTE}:${server.port}/postgres`;
-    const role = { mount, name: 'hashed' };
-    await connect('postgresql', server, { connectionUrl, tlsCa: '' });
-    await v.call('database.putRole', {
-      ...role,
-      dbName: 'remote-postgresql',
-      creationStatements: { items: [`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`] },
-    });
-    const { leaseId } = await v.call('database.login', role);
-    await connect('postgresql', server, { passwordAuthentication: 'password' });
-    await v.call('lease.revoke', { leaseId });
-    await expect(v.call('database.login', role)).rejects.toThrow('in clear');
-    const rotation = v.call('database.rotateRoot', { mount, name: 'remote-postgresql' });
-    await expect(rotation).rejects.toThrow('in clear');
+    await expect(connect('postgresql', server, { connectionUrl })).rejects.toThrow(
+      /TLS.*sslmode=prefer/,
+    );
+    await connect('postgresql', server, { connectionUrl: `${connectionUrl}?sslmode=prefer` });
   });
 
   it.runIf(hasMariadb)('MariaDB', async () => {

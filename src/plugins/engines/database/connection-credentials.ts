@@ -51,7 +51,6 @@ export function heldBy(
   const kind = databases.kindOf(plugin);
   // With `mongodb+srv`, the same name stands for other hosts, so it counts as another driver.
   const { kind: driver = plugin, tls = 'disable' } = kind.clientSettings?.(details) ?? {};
-  const withholds = kind.withholdsPasswords?.(details) === true;
   const inAddress = passwordInAddress(kind, details, request);
   const settings = Object.entries(details.external?.settings ?? {});
   return {
@@ -68,10 +67,7 @@ export function heldBy(
       username: root?.login.username,
       settings: Object.fromEntries(settings.filter(([name]) => !HARMLESS.includes(name))),
     },
-    // Withheld passwords go only to a verified server. Without its own CA, that includes the server's name.
-    tlsMode: withholds
-      ? TLS_MODES.indexOf(details.tlsCa === '' ? 'verify-ca' : 'require') + 0.5
-      : TLS_MODES.indexOf(tls),
+    tlsMode: TLS_MODES.indexOf(tls),
     refusesPlaintext:
       TLS_MODES.indexOf(tls) >= TLS_MODES.indexOf('require') &&
       !kind.fallsBackToPlaintext?.(details),
@@ -79,7 +75,7 @@ export function heldBy(
     ca:
       (driver === 'redis' && details.caCert) ||
       details.tlsCa ||
-      (withholds || tls.startsWith('verify') ? '' : null),
+      (tls.startsWith('verify') ? '' : null),
   };
 }
 

@@ -37,8 +37,6 @@ export interface DatabaseKind {
   clientSettings?(details: Details): ClientSettings;
   /** Whether logins must be bound to the TLS channel (RFC 5929), which defeats an impostor. */
   bindsChannel?(details: Details): boolean;
-  /** Whether an unverified server is accepted, but gets no password that it could read. */
-  withholdsPasswords?(details: Details): boolean;
   /** If TLS is on only because the servers are remote: the setting that turns it off. */
   plaintextOption?(details: Details): string | undefined;
   /** Whether a server without TLS is accepted, although certificates are checked. */

@@ -18,6 +18,16 @@ describe('the address of a PostgreSQL', () => {
     expect(readAddress(text)).toMatchObject({ ...here, login: {} });
   });
 
+  it.each([
+    ['postgresql://db.example/app', 'verify-full'],
+    ['postgresql://localhost,db.example/app', 'verify-full'],
+    ['postgresql://db.example/app?sslmode=prefer', 'prefer'],
+    ['postgresql://127.0.0.1/app', 'prefer'],
+    ['host=/run/postgresql', 'prefer'],
+  ])('%s has the sslmode %s', (text, sslmode) => {
+    expect(readAddress(text).sslmode).toBe(sslmode);
+  });
+
   it('may have several hosts, and addresses with colons', () => {
     const { hosts } = readAddress('postgresql://{{username}}:{{password}}@a:1,b,[::1]:3/app');
     expect(hosts).toEqual([

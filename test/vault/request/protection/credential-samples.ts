@@ -166,7 +166,7 @@ function databaseSamples(
       }),
       harmless: { ...postgres(first), tls_ca: ca },
     },
-    // Without an sslmode, a remote server gets no readable password. The vault takes 127.1 for remote.
+    // Without an sslmode, a remote server is verified. The vault takes 127.1 for remote.
     sample('postgresql', postgres(first.replace('127.0.0.1', '127.1'), ''), {
       tlsMode: postgres(first.replace('127.0.0.1', '127.1'), 'sslmode=verify-ca'),
       ca: { tls_ca: ca },

@@ -9,8 +9,8 @@ export interface PostgresAddress {
   readonly hosts: readonly { readonly host: string; readonly port: number }[];
   readonly database: string;
   readonly sslmode: string;
-  /** A server is remote and nobody has chosen an `sslmode`, so only a verified one gets a password that it can read. */
-  readonly withholdsPasswords: boolean;
+  /** A server is remote and nobody has chosen an `sslmode`, so it is `verify-full`. */
+  readonly isTlsImplied: boolean;
   /** The PostgreSQL settings that each session gets, by name. */
   readonly session: Readonly<Record<string, string>>;
   /** More settings in the format of the server's command line; "" for none. */
@@ -51,7 +51,7 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
     dbname,
     user = '',
     password = '',
-    sslmode = 'prefer',
+    sslmode,
     options = '',
     application_name: applicationName = 'strongroom',
     channel_binding: channelBinding = 'prefer',
@@ -62,7 +62,7 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
     throw invalidRequest(
       `connection_url refers to a file in ${file}: put the PEM contents into tls_ca, tls_certificate and private_key instead`,
     );
-  if (!SSLMODES.includes(sslmode))
+  if (sslmode !== undefined && !SSLMODES.includes(sslmode))
     throw invalidRequest(`sslmode must be one of ${SSLMODES.join(', ')}`);
   if (!CHANNEL_BINDINGS.includes(channelBinding))
     throw invalidRequest(`channel_binding must be one of ${CHANNEL_BINDINGS.join(', ')}`);
@@ -73,11 +73,13 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
       throw invalidRequest('connection_url has a port that is not a number from 1 to 65535');
     return { host: item || 'localhost', port: number };
   });
+  // Without verified TLS, an impostor could relay the login, even SCRAM, and then own the session.
+  const isTlsImplied = sslmode === undefined && !areLocal(hosts.map((one) => one.host));
   return {
     hosts,
     database: dbname ?? 'postgres',
-    sslmode,
-    withholdsPasswords: !('sslmode' in parsed || areLocal(hosts.map((one) => one.host))),
+    sslmode: sslmode ?? (isTlsImplied ? 'verify-full' : 'prefer'),
+    isTlsImplied,
     session: Object.fromEntries(Object.entries(rest).filter(([name]) => !IGNORED.has(name))),
     options,
     applicationName,

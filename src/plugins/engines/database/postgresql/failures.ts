@@ -7,8 +7,6 @@ const TEMPORARY = /^(?:08|57P|53)/;
 const SQLSTATE = /^[0-9A-DF-Z][0-9A-Z]{4}$/;
 /** The SQLSTATE with which a read-only server, such as a standby, rejects a write. */
 export const READ_ONLY = '25006';
-/** Our own code for a server that would have got a readable password without having proved itself. */
-export const UNVERIFIED = 'UNVERIFIED_SERVER';
 const HINTS: Readonly<Record<string, string>> = {
   '28P01': 'the password of the connection is wrong',
   '28000': 'its rules (pg_hba.conf) reject this login from this node',
@@ -26,11 +24,6 @@ const HINTS: Readonly<Record<string, string>> = {
 export function failureOf(what: string, error: unknown): StrongroomError {
   if (error instanceof StrongroomError) return error;
   const code = codeOf(error);
-  if (code === UNVERIFIED)
-    return new StrongroomError(
-      'account.refused',
-      `${what}: it would get a password in clear, but has no trusted certificate. Set tls_ca, or accept the risk with sslmode=prefer`,
-    );
   if (code === undefined || !SQLSTATE.test(code) || TEMPORARY.test(code))
     return serverUnreachable(what, whyNoResponse(error));
   return serverRefused(what, code, HINTS[code]);

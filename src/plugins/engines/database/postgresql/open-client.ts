@@ -1,11 +1,11 @@
 import { Socket, type SocketConnectOpts } from 'node:net';
-import { type ConnectionOptions, TLSSocket } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import type pg from 'pg';
 import type { Reach } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
 import { type PostgresAddress, readAddress } from './address.ts';
-import { codeOf, UNVERIFIED } from './failures.ts';
+import { codeOf } from './failures.ts';
 
 const CONNECT_MS = 5_000;
 /** The server cancels a statement after this time, so that none continues after the vault has given up. */
@@ -68,17 +68,13 @@ export class ClientOpener {
   /** Loads the driver's client class, with the checks that it has no options for. */
   async #driver(): Promise<typeof pg.Client> {
     const { default: driver } = await import('pg');
-    const { isBoundToTls, withholdsPasswords } = this.address;
+    const { isBoundToTls } = this.address;
     const { isUnlimited } = this.#reach;
     return class extends driver.Client {
       constructor(options: pg.ClientConfig = {}) {
         super(options);
         if (!isUnlimited) dropEnvironment(this, options);
         if (isBoundToTls) requireChannelBinding(this.connection);
-        if (withholdsPasswords)
-          this.connection.on('authenticationCleartextPassword', () => {
-            if (!isVerified(this)) refuse(this.connection, UNVERIFIED);
-          });
       }
     };
   }
@@ -113,28 +109,15 @@ export class ClientOpener {
   }
 
   #tls(): ConnectionOptions {
-    const { sslmode, withholdsPasswords } = this.address;
+    const { sslmode } = this.address;
     const { tlsCa, tlsCertificate, privateKey } = this.#details;
-    // Anyone can get a certificate from a public CA, so only its name says who the server is.
-    const checksName = sslmode === 'verify-full' || (withholdsPasswords && tlsCa === '');
     return {
       rejectUnauthorized: sslmode.startsWith('verify') || tlsCa !== '',
-      ...(checksName ? {} : { checkServerIdentity: () => undefined }),
+      ...(sslmode === 'verify-full' ? {} : { checkServerIdentity: () => undefined }),
       ...(tlsCa === '' ? {} : { ca: tlsCa }),
       ...(tlsCertificate === '' ? {} : { cert: tlsCertificate, key: privateKey }),
     };
   }
-}
-
-/** Whether the server has a valid certificate. Node checks that even if it would accept any. */
-export function isVerified({ connection: { stream } }: pg.Client): boolean {
-  return stream instanceof TLSSocket && stream.authorized;
-}
-
-/** Ends a login. The driver's own listeners run after ours, and can't send anything over a closed connection. */
-function refuse(connection: pg.Connection, code: string): void {
-  connection.emit('error', Object.assign(new Error('The server is not trusted'), { code }));
-  connection.stream.destroy();
 }
 
 /** Makes sockets that only reach allowed addresses, because the driver has no option for name lookups. */
@@ -162,7 +145,12 @@ function dropEnvironment(client: pg.Client, config: pg.ClientConfig): void {
  */
 function requireChannelBinding(connection: pg.Connection): void {
   let [isOffered, isBound] = [false, false];
-  const refuseUnbound = () => refuse(connection, 'NO_CHANNEL_BINDING');
+  // The driver's own listeners run after ours, and can't send anything over a closed connection.
+  const refuseUnbound = () => {
+    const error = new Error('The server is not trusted');
+    connection.emit('error', Object.assign(error, { code: 'NO_CHANNEL_BINDING' }));
+    connection.stream.destroy();
+  };
   connection.on('authenticationCleartextPassword', refuseUnbound);
   connection.on('authenticationMD5Password', refuseUnbound);
   connection.on('authenticationSASL', ({ mechanisms }: { readonly mechanisms: string[] }) => {

@@ -7,8 +7,8 @@ import { busy } from '../busy.ts';
 import { NO_IDLE } from '../connection-fields.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
 import { PrimaryPool } from '../primary-pool.ts';
-import { codeOf, failureOf, READ_ONLY, UNVERIFIED } from './failures.ts';
-import { ClientOpener, isVerified, type Target } from './open-client.ts';
+import { codeOf, failureOf, READ_ONLY } from './failures.ts';
+import { ClientOpener, type Target } from './open-client.ts';
 
 const OPEN_MAX = 4;
 const IDLE_MS = 60_000;
@@ -55,29 +55,12 @@ export class PostgresConnections implements AsyncDisposable {
     return this.use(what, signal, (query) => query(text, values));
   }
 
-  /** Whether statements with a readable password need `queryWithPassword`. */
-  get withholdsPasswords(): boolean {
-    return this.#opener.address.withholdsPasswords;
-  }
-
-  /** Runs a query only if its connection is verified. @throws StrongroomError */
-  async queryWithPassword(what: string, text: string, signal: AbortSignal): Promise<void> {
-    await this.use(what, signal, async (query, client) => {
-      if (!isVerified(client)) throw Object.assign(new Error('Not verified'), { code: UNVERIFIED });
-      await query(text);
-    });
-  }
-
   /**
    * Runs several queries with one connection, without a transaction around them. After a failover, `work` runs again
    * at the new primary, so it must be one transaction, or safe to repeat.
    * @throws StrongroomError `request.overloaded` if no connection is free in time, and the errors of the queries.
    */
-  async use<T>(
-    what: string,
-    signal: AbortSignal,
-    work: (query: Query, client: pg.PoolClient) => Promise<T>,
-  ): Promise<T> {
+  async use<T>(what: string, signal: AbortSignal, work: (query: Query) => Promise<T>): Promise<T> {
     const failure = (error: unknown) => failureOf(`${what} at database ${this.#name}`, error);
     const attempt = async (pool: pg.Pool, leave: () => void) => {
       const client = await readyClient(pool, signal).catch((error: unknown) => {
@@ -98,7 +81,7 @@ export class PostgresConnections implements AsyncDisposable {
         }
       };
       try {
-        return await work(query, client);
+        return await work(query);
       } finally {
         client.release(isBroken);
       }

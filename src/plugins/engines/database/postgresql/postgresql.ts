@@ -73,9 +73,6 @@ export const postgresql: DatabaseKind = {
           : [
               'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
             ]),
-        ...(address.withholdsPasswords && details.tlsCa === ''
-          ? ["The server's certificate is not checked: set tls_ca, or add sslmode=verify-full"]
-          : []),
       ],
     };
   },
@@ -85,8 +82,10 @@ export const postgresql: DatabaseKind = {
     const { database, sslmode } = readAddress(connectionUrl, !disableEscaping);
     return { kind: 'postgresql', database, tls: sslmode };
   },
-  withholdsPasswords: ({ connectionUrl, disableEscaping }) =>
-    readAddress(connectionUrl, !disableEscaping).withholdsPasswords,
+  plaintextOption: ({ connectionUrl, disableEscaping }) =>
+    readAddress(connectionUrl, !disableEscaping).isTlsImplied
+      ? 'sslmode=prefer in connection_url'
+      : undefined,
   bindsChannel: ({ connectionUrl, disableEscaping }) =>
     readAddress(connectionUrl, !disableEscaping).isBoundToTls,
   open: (settings) => Promise.resolve(new PostgresDatabase(settings)),
@@ -136,13 +135,11 @@ class PostgresDatabase implements Database {
     signal: AbortSignal,
   ): Promise<void> {
     requireCreation(creation);
-    const { text, needsVerified } = await this.#filled(creation, login);
+    const text = await this.#filled(creation, login);
     const isHarmless = creation.every((one) =>
       eachStatement(one, RULES).every((statement) => HARMLESS.test(statement)),
     );
-    if (needsVerified)
-      await this.#connections.queryWithPassword(MAKE, GRANT_LOCK + NEXT + text, signal);
-    else if (isHarmless) await this.#creations.do(text, signal);
+    if (isHarmless) await this.#creations.do(text, signal);
     else await this.#connections.query(MAKE, GRANT_LOCK + NEXT + text, signal);
   }
 
@@ -152,7 +149,7 @@ class PostgresDatabase implements Database {
     signal: AbortSignal,
   ): Promise<void> {
     const defaultStatements = [`ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`];
-    const { text } = await this.#filled(
+    const text = await this.#filled(
       statements.length === 0 ? defaultStatements : statements,
       login,
     );
@@ -166,13 +163,12 @@ class PostgresDatabase implements Database {
   ): Promise<void> {
     const defaultStatements = [`ALTER ROLE "{{name}}" WITH PASSWORD '{{password}}'`];
     const what = 'Cannot change the password';
-    const { text, needsVerified } = await this.#filled(
+    const text = await this.#filled(
       statements.length === 0 ? defaultStatements : statements,
       login,
     );
     try {
-      if (needsVerified) await this.#connections.queryWithPassword(what, text, signal);
-      else await this.#connections.query(what, text, signal);
+      await this.#connections.query(what, text, signal);
     } catch (error) {
       // After an error the password is unchanged, because the statements run in one transaction, unless they contain a
       // COMMIT.
@@ -194,7 +190,7 @@ class PostgresDatabase implements Database {
     signal: AbortSignal,
   ): Promise<void> {
     if (statements.length === 0) return await this.#removed.do(username, signal);
-    const filled = async () => (await this.#filled([GRANT_LOCK, ...statements], { username })).text;
+    const filled = async () => await this.#filled([GRANT_LOCK, ...statements], { username });
     await removeLoginBy(this.#connections, username, signal, filled);
   }
 
@@ -235,7 +231,7 @@ class PostgresDatabase implements Database {
   async #filled(
     statements: readonly string[],
     login: { readonly username: string; readonly password?: string; readonly expiresAtMs?: number },
-  ): Promise<{ readonly text: string; readonly needsVerified: boolean }> {
+  ): Promise<string> {
     const { username, password, expiresAtMs } = login;
     const taken = password === undefined ? undefined : await this.#passwordForm();
     const verifier =
@@ -248,19 +244,13 @@ class PostgresDatabase implements Database {
       ...(password === undefined ? {} : { password }),
       ...(expiresAtMs === undefined ? {} : { expiration: goTime(expiresAtMs, TIME) }),
     };
-    let isReadable = false;
-    const fill = (name: string, before: string) => {
-      if (name !== 'password') return undefined;
-      const hashed = isPasswordOfRole(before) ? verifier : undefined;
-      isReadable ||= hashed === undefined;
-      return hashed;
-    };
-    const text = statements
+    const fill = (name: string, before: string) =>
+      name === 'password' && isPasswordOfRole(before) ? verifier : undefined;
+    return statements
       .map((statement) =>
         filledStatement(statement.trim().replace(/;+\s*$/, ''), values, RULES, fill),
       )
       .join(NEXT);
-    return { text, needsVerified: isReadable && this.#connections.withholdsPasswords };
   }
 }
 
