@@ -154,6 +154,14 @@ it.each([
   expect(() => podPatch(misspelt, settings)).toThrow(`Did you mean ${meant}?`);
 });
 
+it.each(['agent-inject-perms-db', 'agent-inject-command-other', 'secret-volume-path-other'])(
+  'the annotation %s is refused, because no such file is requested',
+  (name) => {
+    const stray = pod({ ...wanting, [`${P}${name}`]: '0400' });
+    expect(() => podPatch(stray, settings)).toThrow('no secret or template has the name');
+  },
+);
+
 it.each(['0400', '0440'])('a pod with the mode %s and an unknown user gets a warning', (mode) => {
   const annotations = { ...wanting, [`${P}agent-inject-perms-DB`]: mode };
   expect(podPatch(pod(annotations), settings)?.warnings).toEqual([

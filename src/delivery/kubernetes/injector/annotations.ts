@@ -226,6 +226,7 @@ function filesIn(annotated: ReadonlyMap<string, string>): readonly WantedFile[] 
   const names = [...annotated.keys()].flatMap(
     (name) => /^agent-inject-(?:secret|template-file|template)-(.+)$/.exec(name)?.[1] ?? [],
   );
+  for (const [name, value] of annotated) if (value !== '') refuseWithoutFile(name, names);
   return [...new Set(names)].map((name) => {
     const of = (what: string) => annotated.get(`${what}-${name}`) || undefined;
     const keepsCase = isTrue(
@@ -248,6 +249,15 @@ function filesIn(annotated: ReadonlyMap<string, string>): readonly WantedFile[] 
       right: of('agent-template-right-delim') ?? annotated.get('agent-template-right-delim'),
     };
   });
+}
+
+/** Refuses a setting of a file that no annotation requests, because the intended file would lack its mode or folder. */
+function refuseWithoutFile(name: string, files: readonly string[]): void {
+  const setting = OF_FILE.findLast((one) => name.startsWith(`${one}-`));
+  if (setting === undefined) return;
+  const file = name.slice(setting.length + 1);
+  if (!files.includes(file))
+    throw annotationInvalid(name, `no secret or template has the name "${file}"`);
 }
 
 function isKnown(name: string): boolean {
