@@ -68,17 +68,16 @@ async function fileText(
   try {
     if (format !== 'env' && format !== 'shell') return secretFileText(secrets, format);
     const risky = await riskyNames(secrets);
-    const text = secretFileText(
-      format === 'shell' ? withoutFields(secrets, risky) : secrets,
-      format,
-    );
-    if (format === 'env') cli.warn({ warnings: envWarnings(secrets) });
-    if (risky.size > 0) {
-      const skipped = format === 'shell' ? ', so they were left out' : '';
+    const safe = withoutFields(secrets, risky);
+    const text = secretFileText(safe, format);
+    if (format === 'env') cli.warn({ warnings: envWarnings(safe) });
+    const names = [...risky].join(', ');
+    if (risky.size > 0)
       cli.warn({
-        warnings: [`these variables change how programs run${skipped}: ${[...risky].join(', ')}`],
+        warnings: [
+          `these variables change how programs run, so only json and yaml have them. They were left out: ${names}`,
+        ],
       });
-    }
     return text;
   } catch (error) {
     throw explained(name, error);
@@ -148,10 +147,7 @@ async function readFolder(
   return secrets.length > 0 ? secrets : missing(source.nameOf(''), 0);
 }
 
-/**
- * Returns the fields with which a secret's writer could run code in the shell that loads it. Commands for a shell leave
- * them out, as `run` does. A `.env` file retains them, because it is also a copy that can be imported again.
- */
+/** Returns the fields with which a secret's writer could run code in the shell or program that loads the variables. */
 async function riskyNames(secrets: readonly FileSecret[]): Promise<ReadonlySet<string>> {
   const { isRiskyName } = await import('../../delivery/run/index.ts');
   return new Set(

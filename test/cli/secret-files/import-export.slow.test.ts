@@ -97,14 +97,15 @@ describe('kv export', { timeout: 120_000 }, () => {
   });
 
   it.each(['export', 'get'])(
-    'kv %s gives a shell no variable that makes it run other code',
+    'kv %s gives a shell or program no variable that makes it run other code',
     async (verb) => {
       await put('risky', { KEY: 'a', PROMPT_COMMAND: 'b', LD_PRELOAD: 'c' });
       expect(await s.run(`kv ${verb} secret/risky --format shell`)).toMatchObject({
         out: "export KEY='a'\n",
         err: expect.stringMatching(/left out: .*LD_PRELOAD/),
       });
-      expect((await s.run(`kv ${verb} secret/risky --format env`)).out).toContain('LD_PRELOAD=c');
+      expect((await s.run(`kv ${verb} secret/risky --format env`)).out).toBe('KEY=a\n');
+      expect((await s.run(`kv ${verb} secret/risky --format json`)).out).toContain('LD_PRELOAD');
     },
   );
 
