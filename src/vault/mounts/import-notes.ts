@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { Uuid } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
@@ -22,6 +23,8 @@ export interface Note extends ItemName {
   readonly run: number;
   /** The item was revoked here, so no run stores it again. */
   readonly isRevoked?: boolean;
+  /** Absent if a release that noted no revocations has written the note. */
+  readonly tracksRevocation?: true;
   /** The latest run could not store the item, so its absence is no revocation. */
   readonly isRefused?: boolean;
   /** See `Importer.tiesOf`. */
@@ -79,6 +82,18 @@ export class ImportNotes {
   #pathOf({ importer, name }: ItemName): readonly string[] {
     return [...this.#folder, digestOf(`${importer} ${name}`)];
   }
+}
+
+const CREATED = ['created'];
+
+/** Marks a mount that an import creates. The aliases of an earlier mount with its accessor may then return. */
+export function noteCreation(storage: StorageTransaction, mount: MountRef): void {
+  storage.put(mount.area(mountedKind.hold), CREATED, encodeRecord({}));
+}
+
+/** False for a mount that an earlier release has imported. */
+export function isCreationNoted(storage: StorageView, namespace: Uuid, mount: Uuid): boolean {
+  return storage.has({ namespace, mount, kind: mountedKind.hold }, CREATED);
 }
 
 export function digestOf(text: string): string {

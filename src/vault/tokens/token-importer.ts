@@ -63,6 +63,8 @@ export function tokenImporter(authenticator: Authenticator): Importer<ImportedTo
       const record = location && readToken(storage, location);
       return record !== undefined && hasEndedEarly(record, nowMs);
     },
+    isIncomplete: async ({ storage, namespace }, accessor) =>
+      importedToken(storage, { namespace: namespace.path, accessor }) === undefined,
     put(c, accessor, { token, parent, method, record }) {
       const location = locate(token);
       if (!equalBytes(location.namespace, c.namespace.uuid))

@@ -2,7 +2,7 @@
  * Stores the entities and groups of another vault with their ids, because tokens, policies and applications know them.
  * A newer snapshot may give a name or an alias to somebody else, so an item takes it from its previous holder.
  */
-import { atOnce, invalidRequest } from '../../../lib/index.ts';
+import { atOnce, fromHex, invalidRequest } from '../../../lib/index.ts';
 import { dropAliasIndex, dropEntity } from '../../identity/drop-entity.ts';
 import { dropGroup, dropGroupAliasIndex } from '../../identity/drop-group.ts';
 import {
@@ -35,6 +35,7 @@ import {
 } from '../../identity/identity-records.ts';
 import { aliasName, groupAliasKey } from '../../identity/names.ts';
 import { requireOuterCapacity, withOuterMembers } from '../../identity/outer-members.ts';
+import { isCreationNoted } from '../../mounts/import-notes.ts';
 import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import { encodeRecord } from '../../records/record-areas.ts';
 import { checkIdentityName, policiesOf } from './identity-settings.ts';
@@ -210,9 +211,17 @@ async function located<Alias extends { readonly name: string; readonly accessor:
   return { ...alias, name: aliasName(mount.type, alias.name), mount };
 }
 
+/** Leaves out the methods that an earlier release has imported, because its notes name none. */
 async function methodsOf(c: ImportContext, sent: readonly Sent<GroupAlias>[]): Promise<string> {
   const ids: string[] = [];
-  for (const alias of sent) ids.push((await located(c, alias)).mount.uuid);
+  for (const alias of sent) {
+    const { mount } = await located(c, alias);
+    if (
+      mount.uuid !== TOKEN_MOUNT.uuid &&
+      isCreationNoted(c.storage, c.namespace.uuid, fromHex(mount.uuid))
+    )
+      ids.push(mount.uuid);
+  }
   return ids.join();
 }
 

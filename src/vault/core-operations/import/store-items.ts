@@ -14,6 +14,8 @@ import { requireRun } from './import-state.ts';
 /** Other requests and Raft get a turn after this many items. */
 const ITEMS_IN_TURN = 32;
 const TAKEN = 'something with this name was here before the import, and --overwrite replaces it';
+const MAYBE_REVOKED =
+  'an earlier release has imported it, and did not note whether it was revoked here. Revoke it in the old vault too, or bring it back with --overwrite';
 
 export interface SentItem extends ItemName {
   /** Null removes the item. */
@@ -122,14 +124,18 @@ async function storeItem(
   }
   const isSame = note?.digest === digest;
   if (run !== 0) {
+    const mayRevive = note && !note.tracksRevocation && importer?.isAlwaysStored && !overwrite;
+    if (mayRevive && (await importer.isIncomplete?.(context, item.name, value as never)))
+      throw invalidRequest(MAYBE_REVOKED);
     const ties = await importer?.tiesOf?.(context, value as never);
     const isDue = !isSame || overwrite || importer?.isAlwaysStored;
     if (
       isDue ||
-      (ties !== note?.ties && (await importer?.isIncomplete?.(context, item.name, value as never)))
+      (ties !== (note?.ties ?? '') &&
+        (await importer?.isIncomplete?.(context, item.name, value as never)))
     )
       await importer?.put(context, item.name, value as never, overwrite);
-    notes.write(storage, { ...item, digest, run, ties });
+    notes.write(storage, { ...item, digest, run, ties, tracksRevocation: true });
   }
   return isSame ? 'same' : note === undefined ? 'new' : 'changed';
 }

@@ -19,7 +19,7 @@ export interface Importer<Value = never> {
   isRevoked?(c: ImportContext, name: string): boolean;
   /** Identifies the mounts here that parts of the item belong to. While they stay, a missing part was deleted on purpose. */
   tiesOf?(c: ImportContext, value: Value): Promise<string>;
-  /** Whether an unchanged item must be stored again, because a part of it is gone with one of those mounts. */
+  /** Whether the item, or a part of it, is missing here. If one of those mounts has changed, it is then stored again. */
   isIncomplete?(c: ImportContext, name: string, value: Value): Promise<boolean>;
   /**
    * Stores the item, or replaces its earlier version. Only a holder of a root token can send one.
