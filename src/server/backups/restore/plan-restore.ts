@@ -11,6 +11,7 @@ import {
 } from '../../../vault/index.ts';
 import { hasRecord, unchanged } from '../../cluster/records/system-records.ts';
 import { RESTORED_FEATURES } from '../../cluster/upgrades/formats-in-use.ts';
+import { isNewerBuild } from '../../cluster/upgrades/newer-build.ts';
 import { replacedList, sealedRecords } from '../../keys/sealed-records.ts';
 import { hasSpace, planCopy } from '../replaced/keep-state.ts';
 import type { ReplacedState } from '../replaced/replaced-states.ts';
@@ -149,6 +150,7 @@ export async function beginRestore(
   const commit = deps.admit();
   const refusal = refusalOf(deps, source, request, plan);
   if (refusal !== undefined) throw new StrongroomError('cluster.change-refused', refusal);
+  if (source.origin.ofCluster !== undefined) await requireHoldKnown(deps, request);
   const interrupted = interruptedRestore(store);
   const kind = bringsForeignRights(request) ? 'any' : 'plain';
   const marker = interrupted?.marker ?? markerOf(request.token ?? '', kind);
@@ -220,4 +222,15 @@ function outlasts({ survival, clock }: RestoreDeps, staged: Store, token: string
 
 function hasDualControl(store: Store): boolean {
   return hasCustodians(readerOf(store)(KEYRING_RECORD));
+}
+
+/** Another cluster's snapshot starts on hold, and a leader of release 0.4.0 would ignore that. */
+async function requireHoldKnown(deps: RestoreDeps, { signal }: RestoreRequest): Promise<void> {
+  const first = { version: '0.5.0+', details: {} };
+  for (const [node, report] of await deps.reports(signal))
+    if (report !== undefined && isNewerBuild(first, report))
+      throw new StrongroomError(
+        'cluster.change-refused',
+        `Cannot restore another cluster's snapshot: node ${node} runs ${report.version}, which would rotate that cluster's passwords and revoke its leases. First update or remove the node`,
+      );
 }

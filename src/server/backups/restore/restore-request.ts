@@ -4,6 +4,7 @@ import type { Cancellation } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { MarkedFeature, Permit, Restores, Sight, Survival } from '../../../vault/index.ts';
 import type { SystemCommit } from '../../cluster/records/system-records.ts';
+import type { FormatDeps } from '../../cluster/upgrades/formats-in-use.ts';
 import type { KeepDeps } from '../replaced/keep-state.ts';
 import type { ForeignSeals } from '../snapshots/foreign-seal.ts';
 
@@ -13,6 +14,7 @@ export interface RestoreDeps extends KeepDeps {
   /** The folder in which a snapshot is staged and verified before anything changes. */
   readonly folder: string;
   readonly foreignSeals: Pick<ForeignSeals, 'authenticate' | 'open' | 'takeOver' | 'resealer'>;
+  readonly reports: FormatDeps['reports'];
   readonly survival: Pick<
     Survival,
     'keyOf' | 'survives' | 'spendable' | 'counters' | 'continueCounters'

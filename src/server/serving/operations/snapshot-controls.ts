@@ -16,7 +16,7 @@ import type { Needs } from '../../cluster/needs.ts';
 import { allowedFormat } from '../../cluster/upgrades/formats-in-use.ts';
 import type { Gate } from '../gate.ts';
 
-export interface SnapshotDeps extends Pick<RestoreDeps, 'seal' | 'replaced'> {
+export interface SnapshotDeps extends Pick<RestoreDeps, 'seal' | 'replaced' | 'reports'> {
   readonly vault: RunningVault;
   readonly gate: Gate;
   readonly isControlKey: (text: string) => boolean;
@@ -118,6 +118,7 @@ function openKeeper(parts: NodeParts, deps: SnapshotDeps): SnapshotKeeper {
       continueCounters: (...input) => vault.survival.continueCounters(...input),
     },
     requireSpace: (snapshotBytes) => parts.space.requireForRestore(snapshotBytes),
+    reports: deps.reports,
     foreignSeals: deps.foreignSeals,
     keyring: gate.keyring,
     seal: deps.seal,

@@ -5,6 +5,7 @@ import { ReplacedStates } from '../../../../src/server/backups/replaced/replaced
 import type { RestoreFacts } from '../../../../src/server/backups/restore/restore-request.ts';
 import { interruptedRestore } from '../../../../src/server/backups/restore/state-replacement.ts';
 import { restorePermit } from '../../../../src/server/backups/snapshots/restore-permit.ts';
+import type { NodeReport } from '../../../../src/server/cluster/peers/peer-request.ts';
 import { GoingBack, KEYRING_RECORD, TransactionRunner } from '../../../../src/vault/index.ts';
 import { CLUSTER_ID } from '../../../harness/seal.ts';
 import { startKeeper } from '../snapshots/keeper-fixture.ts';
@@ -130,4 +131,17 @@ it("another cluster's snapshot is not restored if its hold cannot be written", a
   const onWarning = vi.fn<(warning: string) => void>();
   await restore(file, { foreign: true, shares, onWarning });
   expect(onWarning).toHaveBeenCalledWith(expect.stringContaining('on hold'));
+});
+
+it("another cluster's snapshot is refused while a node would ignore its hold", async () => {
+  const other = await startKeeper(undefined, {}, 'f'.repeat(32));
+  const slot = { kind: 'shamir', name: 'people' } as const;
+  const { shares } = await other.seal.addSlot(slot, { shares: 1, threshold: 1 });
+  const file = await other.save();
+  const report = { version: '0.4.0+5d41402abc4b', details: { dataFormat: 6 } };
+  const { restore, save } = await startKeeper(async () => new Map([[2, report as NodeReport]]));
+  await expect(restore(file, { foreign: true, shares })).rejects.toThrow('node 2 runs 0.4.0');
+  await restore(await save());
+  report.version = '0.5.0+5d41402abc4b';
+  await restore(file, { foreign: true, shares });
 });
