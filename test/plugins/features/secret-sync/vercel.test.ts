@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { setClusterHold } from '../../../../src/vault/index.ts';
+import { changeStored } from '../../../harness/change-stored.ts';
 import { type CopyingVault, startCopyingVault } from '../../../harness/copies.ts';
 import { startVercelVariables, type VercelVariables } from '../../../harness/vercel-variables.ts';
 
@@ -43,4 +45,18 @@ it('the fields of a secret are copied to variables that nobody can read at Verce
   await expect.poll(() => values().at(-1)).toBe('URL=https://db2');
   await v.ask('DELETE /v1/secret/data/web');
   await expect.poll(values).toEqual(['A=theirs', 'B=theirs', 'C=theirs', 'URL=theirs']);
+});
+
+it('a cluster on hold copies nothing until its release', async () => {
+  const { vault } = v.http;
+  await changeStored(vault, (storage) => setClusterHold(storage, { sinceMs: vault.clock.nowMs }));
+  await v.put('held', { HELD: 'ours' });
+  // This request waits for the first attempt, or else for its timeout.
+  await v.ask('POST /v1/sys/sync/destinations/vercel-project/web/associations/set', {
+    mount: 'secret',
+    secret_name: 'held',
+  });
+  expect(values()).not.toContain('HELD=ours');
+  await v.ask('POST /v1/sys/restore/release-cluster');
+  await expect.poll(values).toContain('HELD=ours');
 });
