@@ -1,5 +1,9 @@
 import { backoffMs, hasCode, type Random, StrongroomError } from '../../../../lib/index.ts';
-import type { RecordKind, StorageTransaction } from '../../../../vault/index.ts';
+import {
+  type RecordKind,
+  requireNotHeld,
+  type StorageTransaction,
+} from '../../../../vault/index.ts';
 import { kinds } from '../secret.ts';
 import { goBack, promote, watchCanary } from './canary.ts';
 import { dataNow } from './changing-secret.ts';
@@ -81,6 +85,7 @@ export async function rotateNow(
   if (found === undefined) return;
   const { state } = found;
   await c.transact((storage) => {
+    requireNotHeld(storage, c.mount);
     const { canary } = state;
     if (canary !== undefined && (!isLeaked || canary.why !== undefined)) throw isTried();
     if (isLeaked) recordLeak(storage, deps, c, path);
@@ -113,6 +118,7 @@ export async function takeBack(
   path: string,
 ): Promise<void> {
   await c.transact((storage) => {
+    requireNotHeld(storage, c.mount);
     const { canary } = states.read({ storage, mount: c.mount }, path) ?? {};
     if (canary === undefined)
       throw new StrongroomError(
