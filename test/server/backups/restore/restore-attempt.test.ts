@@ -134,12 +134,14 @@ it("another cluster's snapshot is not restored if its hold cannot be written", a
 });
 
 it("another cluster's snapshot is refused while a node would ignore its hold", async () => {
-  const other = await startKeeper(undefined, {}, 'f'.repeat(32));
+  const other = await startKeeper({}, 'f'.repeat(32));
   const slot = { kind: 'shamir', name: 'people' } as const;
   const { shares } = await other.seal.addSlot(slot, { shares: 1, threshold: 1 });
   const file = await other.save();
   const report = { version: '0.4.0+5d41402abc4b', details: { dataFormat: 6 } };
-  const { restore, save } = await startKeeper(async () => new Map([[2, report as NodeReport]]));
+  const { restore, save } = await startKeeper({
+    reports: async () => new Map([[2, report as NodeReport]]),
+  });
   await expect(restore(file, { foreign: true, shares })).rejects.toThrow('node 2 runs 0.4.0');
   await restore(await save());
   report.version = '0.5.0+5d41402abc4b';

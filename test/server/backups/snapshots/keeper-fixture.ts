@@ -150,7 +150,7 @@ export async function startKeeper(overrides: Partial<RestoreDeps> = {}, clusterI
       checkPasswords: () => Promise.resolve({ working: 0, next: 0 }),
     },
     allowedFormat: () => 6,
-    reports,
+    reports: async () => new Map(),
     random,
     prepareFormat: (feature, cancelled) => prepareFormat({ records }, feature, cancelled),
     survival: {
