@@ -10,7 +10,7 @@
  *
  * Once it has its latch, unless it is a retry that gets the first response (`beforeStart`):
  *
- *  3. A procedure that has waited is still authorised.
+ *  3. A procedure is still authorised.
  *  4. The disks have space for this kind of request.
  *  5. The tenant's profile lets it start.
  *
@@ -22,7 +22,7 @@
  * After the handler (`afterWork`, then `reserve`):
  *
  *  8. Key material that it would lose is retained (`deleted-items/key-watch.ts`).
- *  9. A write or login that has waited is still authorised.
+ *  9. A write or login that has paused, or waited for its latch, another server or an earlier attempt, is still authorised.
  * 10. If it has nothing to commit, a witness confirms its reads, and a majority confirms the leader. It ends here.
  * 11. It fits into the tenant's limits.
  * 12. It fits into the budget of a nearly full disk.
@@ -36,6 +36,7 @@
  *
  * Every node then applies the entry only if the records that it has read are unchanged. Otherwise it starts again at 6.
  *
+ * Steps 3 and 9 skip a token with counted uses, which the request itself may have ended, and the client of an engine's port.
  * Steps 8 and 13 to 16 apply to every transaction, also to those of background jobs, so they are below the requests.
  * `server/node/proposal-checks.ts` chains 14 to 16. A job has no caller to authorise, and no limit refuses it, because
  * rotations and revocations must go on. The node's own operations, such as unwrapping, get 1 and 2, and run their
@@ -93,7 +94,7 @@ export function confirmAuthority(
 
 /** The checks of one request. A step returns a promise only if it has to wait, so the usual write pays for none. */
 export class CommitChecks implements TransactionChecks {
-  /** Set once the request has waited for its latch or for another server. */
+  /** Set once the request has waited for its latch, another server or an earlier attempt. */
   hasWaited = false;
   /** Set once a procedure has committed, because it may have changed its target itself. */
   hasCommitted = false;
@@ -120,11 +121,11 @@ export class CommitChecks implements TransactionChecks {
 
   /**
    * Steps 3 to 5. A procedure is authorised again here instead of in step 9, because it must be able to store what it has
-   * done at another server, such as a new password. Its target may have been created even if it has not waited.
+   * done at another server, such as a new password.
    */
   beforeStart(): Promise<void> | undefined {
-    const isDue = this.#isProcedure && (this.#isStale || this.#authorised?.dependsOnStored);
-    return isDue ? this.#authoriseAgain().then(() => this.#findLimits()) : this.#findLimits();
+    if (!this.#isProcedure) return this.#findLimits();
+    return this.#authoriseAgain().then(() => this.#findLimits());
   }
 
   /** Steps 4 and 5. They refuse what can't fit, and choose the limits for steps 11 and 12. */
@@ -180,6 +181,7 @@ export class CommitChecks implements TransactionChecks {
   /** Steps 9 and 10. */
   afterWork(transaction: Transaction, isEmpty: boolean): Promise<void> | undefined {
     const authorising = this.#isStale && !this.#isProcedure ? this.#authoriseAgain() : undefined;
+    this.hasWaited = true;
     return isEmpty ? this.#confirmWithoutCommit(transaction, authorising) : authorising;
   }
 
