@@ -171,6 +171,7 @@ export const renderings: Readonly<Record<string, readonly (readonly [string, str
       '{{ sprig_regexReplaceAll "a(.)" "abac" "$1-" }} {{ sprig_b64enc "hi" }} {{ sprig_base "/a/b.c" }}',
       'b-c- aGk= b.c',
     ],
+    ['{{ sprig_b32enc "foobar" }}', 'MZXW6YTBOI======'],
     [
       '{{ (sprig_urlParse "https://u@h.com:80/p?q#f").host }} {{ sprig_dig "a" "b" "no" (sprig_dict "a" (sprig_dict "b" 1)) }}',
       'h.com:80 1',
