@@ -1,4 +1,5 @@
 import {
+  booleanIn,
   type Consistency,
   editDistance,
   errorMessage,
@@ -286,9 +287,8 @@ function warningsIn(annotated: ReadonlyMap<string, string>): readonly string[] {
 
 function isTrue(name: string, value: string | undefined): boolean {
   if (value === undefined || value === '') return false;
-  // Accepts the same spellings as Go's `ParseBool`.
-  if (/^(?:1|t|true)$/i.test(value)) return true;
-  if (/^(?:0|f|false|update)$/i.test(value)) return false;
+  const flag = /^update$/i.test(value) ? false : booleanIn(value);
+  if (flag !== undefined) return flag;
   throw annotationInvalid(name, 'write "true" or "false"');
 }
 
