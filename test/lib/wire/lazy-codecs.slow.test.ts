@@ -42,11 +42,10 @@ test.each([
 });
 
 test('a decoded message shows which member of a oneof was sent', () => {
-  const { ForwardedDetail } = internal.internal.v1;
-  const { text, number, truth } = ForwardedDetail.decode(
-    ForwardedDetail.encode({ number: 500 }).finish(),
-  );
-  expect([text, number, truth]).toEqual([null, 500, null]);
+  const { Consistency } = api.v1;
+  const bytes = Consistency.encode({ eventual: true }).finish();
+  const { linearizable, boundedStalenessMs, eventual } = Consistency.decode(bytes);
+  expect([linearizable, boundedStalenessMs, eventual]).toEqual([null, null, true]);
 });
 
 test('a process creates only the codecs that it uses, even if it may not evaluate strings', () => {
