@@ -73,7 +73,7 @@ export const BREAKS: readonly Break[] = [
         `^(?:client exports: lost|(?:type|value) client) (?:${CLIENT_INTERNALS.join('|')})\\b`,
         '^client exports: lost SecretCopies$',
         '^command strongroom lease: lost alias:leases$',
-        '^metric strongroom_(?:api_call_seconds|api_calls_total|vault_requests_in_flight_count): is gone$',
+        '^(?:served )?metric strongroom_(?:api_call_seconds|api_calls_total|vault_requests_in_flight_count): is gone$',
       ].join('|'),
     ),
   },

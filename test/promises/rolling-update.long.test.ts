@@ -9,6 +9,7 @@ import { TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { buildRelease, programIn } from './build-release.ts';
+import { withoutExceptions } from './exceptions.ts';
 import { factsFrom, metricFacts, nodeBreaks } from './interfaces/index.ts';
 import { Load } from './load.ts';
 import { expectOldPrograms } from './old-programs/index.ts';
@@ -89,7 +90,11 @@ async function expectUpdate(running: Running): Promise<void> {
   });
   await expectAllWrites(running);
   await expect
-    .poll(async () => nodeBreaks(metricsBefore, await metricsOf(cluster)), { interval: 1_000 })
+    .poll(
+      async () =>
+        withoutExceptions(lastRelease, nodeBreaks(metricsBefore, await metricsOf(cluster))),
+      { interval: 1_000 },
+    )
     .toEqual([]);
 }
 

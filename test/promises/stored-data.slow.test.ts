@@ -67,11 +67,12 @@ describe.each(releases)('what a node of release %s stored', (release) => {
     test.runIf(release === lastRelease)(
       'is served with all routes and metrics of that release',
       async () => {
-        const found = async () => nodeBreaks(factsOf(release, 'node'), await nodeFacts(node));
+        const found = async () =>
+          withoutExceptions(release, nodeBreaks(factsOf(release, 'node'), await nodeFacts(node)));
         // Some metrics appear when their background job first runs.
         const absent = async () => (await found()).filter((line) => /^served .+ gone$/.test(line));
         await expect.poll(absent, { interval: 1_000 }).toEqual([]);
-        expect(withoutExceptions(release, await found())).toEqual([]);
+        expect(await found()).toEqual([]);
       },
     );
 
