@@ -9,19 +9,15 @@ import { fileURLToPath } from 'node:url';
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const bin = (name) => join('node_modules', '.bin', name);
 const node = process.execPath;
+const folders = ['src', 'console', 'test', 'chaos', 'bench', 'scripts'];
 
 const checks = [
   ['setup', node, ['scripts/setup.mjs', '--test']],
   ['format', bin('biome'), ['check', '--error-on-warnings', '.']],
-  ['types', bin('tsc'), ['-p', 'tsconfig.json']],
-  // Browsers and Node have different globals. The console's tests use both.
-  ['types of the console', bin('tsc'), ['-p', 'console']],
-  ['types of its tests', bin('tsc'), ['-p', 'test/console']],
-  [
-    'lint',
-    bin('oxlint'),
-    ['--type-aware', '--quiet', 'src', 'console', 'test', 'chaos', 'bench', 'scripts'],
-  ],
+  // The linter checks the types, too, because it needs them for its rules. It uses the nearest `tsconfig.json` of each file.
+  ['types and lint', bin('oxlint'), ['--type-aware', '--type-check', '--quiet', ...folders]],
+  // Browsers lack Node's globals, so the files of `src/` that the console imports are checked again.
+  ['types of the console', bin('tsc'), ['-p', 'console', '--checkers', '1']],
   ['imports', node, ['scripts/check-imports.mjs']],
   ['dead code', bin('knip'), ['--no-progress']],
   ['protocol', bin('buf'), ['lint']],
@@ -49,7 +45,7 @@ async function check([name, command, args]) {
 const [setup, ...others] = checks;
 await check(setup);
 const waiting = others.filter(
-  ([name]) => only.length === 0 || only.some((one) => name.startsWith(one)),
+  ([name]) => only.length === 0 || only.some((one) => name.includes(one)),
 );
 // Several checks use one core only. Two at a time are enough for a laptop's memory.
 const lanes = Array.from({ length: Math.min(2, availableParallelism()) }, async () => {
