@@ -39,14 +39,15 @@ if (purposes.includes('chaos') && process.argv.includes('lifetimes'))
 const isHelp = process.argv.slice(2).some((word) => ['--help', '-h', 'help'].includes(word));
 const isTest = purposes.includes('test');
 const isSystem = purposes.includes('system') && !isHelp;
-// A compiler may be among the system's packages, so they come first.
+// npm and apt both wait for downloads, so npm works in the background. Compiling needs both.
+const installing = installPackages();
 if (isSystem) installTools(purposes, say);
-installPackages();
+await installing;
 // A release has a compiler of its own.
 if (!purposes.includes('no-native-code')) await compileNativeCode(say);
 const isLong = isSystem && purposes.includes('long');
 if (isLong) {
-  installOldestNode();
+  void installOldestNode();
   installFromConda('.mongodb', ['mongodb'], say);
   installFromConda('.vault-clients', ['opentofu=1.11', 'cosign=3.0'], say);
 }
@@ -94,7 +95,7 @@ function lockDigest() {
   return createHash('sha256').update(lock).digest('hex');
 }
 
-function installPackages() {
+async function installPackages() {
   const lock = lockDigest();
   const stamp = 'node_modules/.strongroom-lock';
   const [present, presentTests] = existsSync(stamp) ? readFileSync(stamp, 'utf8').split(' ') : [];
@@ -115,9 +116,7 @@ function installPackages() {
   ];
   // `npm ci` fails if a registry lacks the optional packages of other platforms. `npm install` then installs
   // the same versions, because they are in the lock file.
-  const isInstalled =
-    !purposes.includes('add') &&
-    spawnSync('npm', ['ci', ...flags], { stdio: 'ignore' }).status === 0;
+  const isInstalled = !purposes.includes('add') && (await npmSucceeds(['ci', ...flags]));
   if (!isInstalled) runCommand('npm', ['install', '--no-save', ...flags]);
   if (!prepareModules(say)) {
     say('failed: npm rebuild, which prepares the packages with machine code');
@@ -127,17 +126,20 @@ function installPackages() {
 }
 
 /** Tests run the client library on the oldest Node that a program may have. */
-function installOldestNode() {
+async function installOldestNode() {
   const folder = 'node_modules/.oldest-node';
   if (existsSync(`${folder}/node_modules/.bin/node`)) return;
   const name = `node-${process.platform}-${process.arch}@20.15.0`;
   const flags = ['--prefix', folder, '--ignore-scripts', '--no-audit', '--no-fund'];
-  const npm = spawn('npm', ['install', ...flags, name], { stdio: 'ignore' });
+  if (!(await npmSucceeds(['install', ...flags, name])))
+    say(`${name} is not available, so its test is skipped`);
+}
+
+function npmSucceeds(args) {
+  const npm = spawn('npm', args, { stdio: 'ignore' });
   // If npm itself is missing, `close` follows.
   npm.once('error', () => {});
-  npm.once('close', (status) => {
-    if (status !== 0) say(`${name} is not available, so its test is skipped`);
-  });
+  return new Promise((resolve) => npm.once('close', (status) => resolve(status === 0)));
 }
 
 /** Kubernetes' own servers, and Helm. Only tests start them. */
