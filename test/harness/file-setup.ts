@@ -7,6 +7,9 @@ import './only-here.ts';
 import './patient-waits.ts';
 import './seeded-properties.ts';
 import { runningNodes } from './running-nodes.ts';
+import { recordReadPages } from './runs/read-pages.ts';
+
+recordReadPages();
 
 // Node would write the cache at the exit, but Vitest ends its workers with a signal.
 beforeAll(() => flushCompileCache());

@@ -10,7 +10,9 @@ const PASSES = `it('one', () => {}); it('two', () => {});`;
 const FAILS = `it('one', () => { throw new Error('the reason'); });`;
 const CONFIGURATION = `
   const { runOptions } = await import(process.env.OPTIONS);
-  export default { test: { ...runOptions(process.env.SUITE), name: 'own', maxWorkers: 1, globals: true, pool: 'threads' } };`;
+  export default { test: { ...runOptions(process.env.SUITE), name: 'own', maxWorkers: 1, globals: true, pool: 'threads',
+    isolate: false, experimental: { viteModuleRunner: false }, setupFiles: ['setup.mjs'] } };`;
+const SETUP = `(await import(${JSON.stringify(join(import.meta.dirname, 'read-pages.ts'))})).recordReadPages();`;
 
 /** A repository with these test files. Its committed times put them in this order. */
 function projectWith(tests: Readonly<Record<string, string>>) {
@@ -23,11 +25,12 @@ function projectWith(tests: Readonly<Record<string, string>>) {
       `import fs from 'node:fs'; fs.appendFileSync('ran', '${name} '); ${body}`,
     );
   execFileSync('git', ['init', '--quiet'], { cwd });
-  for (const name of ['test/harness/runs', 'node_modules'])
+  for (const name of ['test/harness/runs', 'node_modules', 'docs'])
     mkdirSync(join(cwd, name), { recursive: true });
   symlinkSync(resolve('node_modules/vitest'), join(cwd, 'node_modules/vitest'));
   write('.gitignore', 'node_modules\nran\n');
   write('vitest.config.mjs', CONFIGURATION);
+  write('setup.mjs', SETUP);
   write('source', 'first');
   const times = Object.keys(tests).map((name, at) => [`own:${name}.test.ts`, 900 - at]);
   write('test/harness/runs/times.json', JSON.stringify(Object.fromEntries(times)));
@@ -92,6 +95,30 @@ it('a pass only counts without a filter, and for the content of the sources that
   });
   project.write('source', 'second');
   expect((await project.run('all')).ran).toBe('good');
+});
+
+it('an edited page repeats only the files that have read it', async () => {
+  const project = projectWith({
+    none: PASSES,
+    reads: `import { readFileSync } from 'node:fs'; readFileSync('docs/a.md'); ${PASSES}`,
+    awaits: `it('one', async () => { await fs.promises.readFile(new URL('docs/b.md', import.meta.url)); });`,
+    copies: `it('one', () => fs.cpSync('docs', 'node_modules/copy', { recursive: true }));`,
+    imports: `import './helper.mjs'; ${PASSES}`,
+    shares: `import './helper.mjs'; ${PASSES}`,
+  });
+  project.write('helper.mjs', `import fs from 'node:fs'; fs.readFileSync('docs/c.md');`);
+  for (const name of ['a', 'b', 'c']) project.write(`docs/${name}.md`, 'first');
+  const repeatedBy = async (page: string) => {
+    project.write(page, 'second');
+    const { status, ran } = await project.run('all');
+    expect(status).toBe(0);
+    return ran.split(' ').sort();
+  };
+  await project.run('all');
+  expect(await repeatedBy('docs/a.md')).toEqual(['copies', 'reads']);
+  expect(await repeatedBy('docs/b.md')).toEqual(['awaits', 'copies']);
+  expect(await repeatedBy('docs/c.md')).toEqual(['copies', 'imports', 'shares']);
+  expect(await repeatedBy('docs/new.md')).toHaveLength(6);
 });
 
 it('a pass does not count if a source was changed during the run, even if the change is undone', async () => {

@@ -10,6 +10,7 @@ const BATCH_MS = 15_000;
 
 interface Pass {
   readonly key: string;
+  readonly reads?: readonly string[];
   readonly passed: number;
   readonly skipped: number;
 }
@@ -61,7 +62,8 @@ export class RunRecorder implements Reporter {
     const remaining: TestSpecification[] = [];
     for (const file of files) {
       const pass = passes.get(idOf(file));
-      if (pass !== undefined && pass.key === keyOf?.(pathOf(file))) earlier.push(pass);
+      if (pass?.reads !== undefined && pass.key === keyOf?.(pathOf(file), pass.reads))
+        earlier.push(pass);
       else remaining.push(file);
     }
     const total = (state: 'passed' | 'skipped') =>
@@ -106,7 +108,9 @@ export class RunRecorder implements Reporter {
     for (const file of this.#batch) {
       const passed = [...file.children.allTests('passed')].length;
       const skipped = [...file.children.allTests('skipped')].length;
-      this.#passes.set(idOf(file), { key: keyOf(pathOf(file)), passed, skipped });
+      // Without a record, the file may have read any page.
+      const { reads = [''] } = file.meta();
+      this.#passes.set(idOf(file), { key: keyOf(pathOf(file), reads), reads, passed, skipped });
     }
     this.#batch.clear();
     // An unhandled error fails the run but not its file, and may arrive after the file's end.
