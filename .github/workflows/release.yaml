@@ -29,9 +29,15 @@ jobs:
       - run: STRONGROOM_TEST_RELEASE=release npm run test:long -- --maxWorkers=1 test/release
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with: { name: release, path: release }
+  test:
+    uses: ./.github/workflows/test.yaml
+    permissions:
+      contents: read
+    with:
+      suites: '["before-release"]'
   # A job of its own, so that no code of the project or its packages runs beside the key.
   sign:
-    needs: build
+    needs: [build, test]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -1,4 +1,4 @@
-# Runs the suites of `.ci/run`: the essential one for each change, and all of them every night.
+# Runs the suites of `.ci/run`: the essential one for each change, and those of `.ci/run all` every night.
 name: test
 on:
   pull_request:
@@ -7,10 +7,13 @@ on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+  workflow_call:
+    inputs:
+      suites: { description: A list in JSON, type: string, required: true }
 permissions:
   contents: read
 concurrency:
-  group: test-${{ github.event_name }}-${{ github.ref }}
+  group: test-${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   suite:
@@ -18,9 +21,10 @@ jobs:
       fail-fast: false
       matrix:
         suite: >-
-          ${{ fromJSON((github.event_name == 'pull_request' || github.event_name == 'push')
+          ${{ fromJSON(inputs.suites
+          || (github.event_name == 'pull_request' || github.event_name == 'push')
           && '["essential"]'
-          || '["essential", "system", "chaos", "console", "features", "release"]') }}
+          || '["essential", "system", "chaos", "console", "features"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     # Set-up uses Debian's packages. The tests create namespaces and cgroups, and need a process that reaps orphans.

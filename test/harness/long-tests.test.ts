@@ -13,12 +13,26 @@ it('each long test is in exactly one suite', () => {
   ).toEqual(all);
 });
 
-it.each([
-  ['.ci/run', /^known=\((.*)\)/m],
-  ['.github/workflows/test.yaml', /\|\| '\[(.*)\]'/],
-])('%s runs every suite', (file, list) => {
-  const names = list.exec(readFileSync(file, 'utf8'))?.[1]?.match(/\w+/g);
-  expect(new Set(names)).toEqual(new Set(Object.keys(SUITES)));
+it('.ci/run knows every suite, and a workflow runs each', () => {
+  const namesIn = (file: string, list: RegExp) =>
+    list.exec(readFileSync(file, 'utf8'))?.[1]?.match(/[\w-]+/g) ?? [];
+  const suites = Object.keys(SUITES).sort();
+  expect(namesIn('.ci/run', /^known=\((.*)\)/m).toSorted()).toEqual(suites);
+  const inWorkflows = [
+    ...namesIn('.github/workflows/test.yaml', /\|\| '\[(.*)\]'/),
+    ...namesIn('.github/workflows/packaging.yaml', /suites: '\[(.*)\]'/),
+    ...namesIn('.github/workflows/release.yaml', /suites: '\[(.*)\]'/),
+  ];
+  expect(inWorkflows.sort()).toEqual(suites);
+});
+
+it('"all" leaves out only the tests of packages, the three years and the unchanged samples', () => {
+  const all = longTests('all');
+  expect(longTests().filter((file) => !all.includes(file))).toEqual([
+    'test/cli/docs-samples-unchanged.long.test.ts',
+    ...longTests('release'),
+    'test/system/three-years.long.test.ts',
+  ]);
 });
 
 it('no essential test drops out of CI when its file is renamed', () => {
@@ -33,5 +47,5 @@ it('the files that may run side by side exist', () => {
 });
 
 it('an unknown suite is refused', () => {
-  expect(() => longTests('2/5')).toThrow('only essential, system');
+  expect(() => longTests('2/5')).toThrow('only essential, ');
 });

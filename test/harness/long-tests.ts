@@ -47,12 +47,16 @@ export const ESSENTIAL = {
 /** The suites of `.ci/run`. A long test belongs to the first one that has the beginning of its path. */
 export const SUITES: Readonly<Record<string, readonly string[]>> = {
   essential: Object.values(ESSENTIAL).flat(),
+  'before-release': ['test/cli/docs-samples-unchanged.', 'test/system/three-years.'],
   system: ['test/system/'],
   chaos: ['chaos/'],
   console: ['test/console/'],
   release: ['test/release/'],
   features: ['test/'],
 };
+
+/** `.ci/run all` leaves these suites out. They run before a release, and `release` also when packaging changes. */
+const RARE_SUITES: readonly string[] = ['before-release', 'release'];
 
 /** The files of the suites `chaos` and `release` that may run beside other tests, by the beginnings of their paths. */
 export const SIDE_BY_SIDE: readonly string[] = [
@@ -67,10 +71,11 @@ export const SIDE_BY_SIDE: readonly string[] = [
 /** The files of other suites that judge by times. */
 const TIMED = ['test/api/heavy-requests.', 'test/system/careless-tenant.'];
 
-/** The files of the long tests: all, or those of one suite. */
-export function longTests(suite = 'all'): readonly string[] {
+/** The files of the long tests: every one, or those for an argument of `.ci/run`. */
+export function longTests(suite?: string): readonly string[] {
   const files = globSync('{test,chaos/test}/**/*.{long,cases}.test.ts').sort();
-  if (suite === 'all') return files;
+  if (suite === undefined) return files;
+  if (suite === 'all') return files.filter((file) => !RARE_SUITES.includes(suiteOf(file) ?? ''));
   const names = Object.keys(SUITES);
   if (!names.includes(suite))
     throw new Error(`There is no suite "${suite}", only ${names.join(', ')}`);
