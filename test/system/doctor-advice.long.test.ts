@@ -19,27 +19,34 @@ describe.runIf(softHsmInstalled)("on the production cluster, doctor's advice hel
   };
   afterAll(dispose);
 
+  async function cleanCluster(): Promise<ProductionCluster> {
+    // A case that has failed leaves its fault behind.
+    if (cluster !== undefined && isClean) return cluster;
+    await dispose();
+    const folder = realpathSync(mkdtempSync(join(tmpdir(), 'strongroom-test-')));
+    cluster = await ProductionCluster.start(folder);
+    await cluster.untilClean();
+    return cluster;
+  }
+
   for (const one of productionCases)
     test.runIf(one.canRun ?? true)(`if ${one.name}`, async () => {
-      // A case that has failed leaves its fault behind.
-      if (cluster === undefined || !isClean) {
-        await dispose();
-        cluster = await ProductionCluster.start(
-          realpathSync(mkdtempSync(join(tmpdir(), 'strongroom-test-'))),
-        );
-        await cluster.untilClean();
-      }
+      const cluster = await cleanCluster();
       isClean = false;
       expect(await play(one, cluster)).toEqual(new Set(one.checks));
-      // This is quicker than waiting for the extra backup that a case may cause.
-      await cluster.type('strongroom operator backup');
-      await cluster.untilClean();
-      const chain = await cluster.run(
-        'strongroom ceremony verify ceremony*/ --roster people.cards --live',
-      );
-      expect(chain).toMatchObject({ status: 0 });
+      const leftOver = await cluster.findings().catch(() => undefined);
+      if (leftOver?.length !== 0) {
+        // This is quicker than waiting for the extra backup that a case may cause.
+        await cluster.type('strongroom operator backup');
+        await cluster.untilClean();
+      }
       isClean = true;
     });
+
+  test('and leaves the chain of ceremonies valid', async () => {
+    const verify = 'strongroom ceremony verify ceremony*/ --roster people.cards --live';
+    expect(await (await cleanCluster()).run(verify)).toMatchObject({ status: 0 });
+  });
 });
 
 describe.runIf(softHsmInstalled)("on a small cluster, doctor's advice helps", () => {

@@ -2,9 +2,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ProductionCluster } from '../../harness/production/production-cluster.ts';
 import type { Case } from './case.ts';
-import { allow, logInWith, passDays, withRightsIn } from './chores.ts';
+import { logInWith, passDays, withRightsIn } from './chores.ts';
 
-const AS_WRITER = /with a token that may change it/;
+export const AS_WRITER = /with a token that may change it/;
 
 export const accessCases: readonly Case<ProductionCluster>[] = [
   {
@@ -15,61 +15,6 @@ export const accessCases: readonly Case<ProductionCluster>[] = [
       await c.type(`strongroom operator generate-root --shares-from ${shares}`);
       await mend('root-tokens', /is a root token/, (advice) => advice.says(/^strongroom/).run());
     },
-  },
-  {
-    name: 'a policy of a namespace allows every path',
-    checks: ['broad-rights'],
-    async play(c, mend) {
-      await c.type('strongroom namespace create team');
-      await withRightsIn(c, 'team', async () => {
-        await allow(c, 'all --namespace team', '');
-        writeFileSync(join(c.folder, 'narrow.hcl'), 'path "shop/*" { capabilities = ["read"] }');
-        const looking = { doctor: () => 'strongroom doctor --namespace team' };
-        await mend(
-          'broad-rights',
-          /"all" allows/,
-          (advice) => advice.run({ FILE: 'narrow.hcl' }),
-          looking,
-        );
-      });
-      await c.type('strongroom namespace delete team --yes');
-    },
-  },
-  {
-    name: 'a secret has no owner',
-    checks: ['unowned-secrets'],
-    async play(c, mend) {
-      await withRightsIn(c, 'secret', () =>
-        c.type("strongroom kv put 'secret/shop db' password=a"),
-      );
-      await mend('unowned-secrets', /shop db has no owner/, (advice) =>
-        advice.run({ NAME: 'ben' }),
-      );
-    },
-  },
-  {
-    name: 'a secret has leaked',
-    checks: ['leaks'],
-    play: (c, mend) =>
-      withRightsIn(c, 'secret', async () => {
-        await c.type("strongroom kv put 'secret/shop db' password=first");
-        await c.type("strongroom write 'sys/leaks/found/secret/shop db' source=person");
-        await mend('leaks', /shop db is still in use/, (advice) =>
-          advice.says(AS_WRITER).run({ FIELD: 'password' }, { typed: 'second' }),
-        );
-        await c.type("strongroom kv metadata delete 'secret/shop db'");
-      }),
-  },
-  {
-    name: 'the key of another system has leaked',
-    checks: ['leaks'],
-    play: (c, mend) =>
-      withRightsIn(c, 'mail', async () => {
-        await c.type('strongroom write sys/leaks/found/mail/api-key source=person');
-        await mend('leaks', /api-key is still in use/, (advice) =>
-          advice.says(/If you have revoked it yourself/).run({}, { only: /ended/ }),
-        );
-      }),
   },
   {
     name: 'nobody has changed a secret or used a rule for 90 days',

@@ -54,7 +54,7 @@ export async function logInWith(c: ProductionCluster, ...policies: readonly stri
 }
 
 /** Writes a policy that allows everything below a path. */
-export async function allow(c: ProductionCluster, policy: string, path: string): Promise<void> {
+async function allow(c: ProductionCluster, policy: string, path: string): Promise<void> {
   const capabilities = '["create", "read", "update", "patch", "delete", "list", "sudo"]';
   // Otherwise the administrators' rule for metadata would decide, because it is more specific.
   const rules = ['*', 'metadata/*'].map(

@@ -4,10 +4,11 @@ import { engineCases } from './engine-cases.ts';
 import { importedWrapCase } from './imported-wrap-case.ts';
 import { lastingMemberCases, memberCases } from './member-cases.ts';
 import { nodeCases } from './node-cases.ts';
+import { recordCases } from './record-cases.ts';
 import { lastingSealCases, sealCases } from './seal-cases.ts';
 import { smallCases as ofOneNode } from './small-cases.ts';
 
-export const smallCases = [...ofOneNode, importedWrapCase];
+export const smallCases = [...ofOneNode, importedWrapCase, ...recordCases];
 
 const undone = [...sealCases, ...memberCases, ...backupCases, ...nodeCases, ...accessCases];
 

@@ -4,14 +4,6 @@ import { REPLICA, restart } from './chores.ts';
 
 export const memberCases: readonly Case<ProductionCluster>[] = [
   {
-    name: 'a join token is left over',
-    checks: ['join-tokens'],
-    async play(c, mend) {
-      await c.type('strongroom operator members join-token --name spare --ttl 24h');
-      await mend('join-tokens', /can still be used/, (advice) => advice.run());
-    },
-  },
-  {
     name: 'the rules for outages are missing, and then name somebody who has left',
     checks: ['local-reads', 'outage-roles', 'outage-rules'],
     async play(c, mend) {
