@@ -119,7 +119,7 @@ interface Compiled<Entry> {
   readonly start: string;
   /** All matching paths have this part between their slashes, such as "config" for "{mount}/config". */
   readonly part: string | undefined;
-  readonly pattern: RegExp;
+  readonly pattern: TemplatePattern;
   /** The part of the template after `{mount}`; undefined without one. */
   readonly tail: PathTail | undefined;
 }
@@ -148,7 +148,7 @@ export class RouteTable<Entry extends RouteKey = Route> {
         route: entry,
         start: entry.template.replace(/\{.*$/s, ''),
         part: /^\/([^/{]+)(?:\/|$)/.exec(tail ?? '')?.[1],
-        pattern: patternOf(entry.template),
+        pattern: new TemplatePattern(entry.template),
         tail: tail === undefined ? undefined : new PathTail(tail),
       };
       pushTo(this.#byVerb, entry.verb, compiled);
@@ -170,8 +170,7 @@ export class RouteTable<Entry extends RouteKey = Route> {
     for (const { route: entry, start, part, pattern, tail } of routes) {
       if (tail === undefined || mounted === undefined) {
         const isLikely = path.startsWith(start) && (part === undefined || parts?.has(part));
-        const groups =
-          isLikely && entry.needsMount !== true ? pattern.exec(path)?.groups : undefined;
+        const groups = isLikely && entry.needsMount !== true ? pattern.match(path) : undefined;
         if (groups !== undefined) return { route: entry, path: groups };
       } else if (entry.type === mounted.type && isAuth === (start !== '')) {
         // The mount decides, because two engines may have similar paths, and a mount may be called "a/data". An engine
@@ -229,14 +228,14 @@ function pushTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void 
 
 /** The part of a template after `{mount}`. */
 class PathTail {
-  readonly #pattern: RegExp;
+  readonly #pattern: TemplatePattern;
   /** The text before the first variable, such as "/data/". Comparing it is ten times as fast as the pattern. */
   readonly #start: string;
   /** The variable of a simple template, such as "path" of "/data/{path}", which needs no pattern. */
   readonly #name: string | undefined;
 
   constructor(template: string) {
-    this.#pattern = patternOf(template);
+    this.#pattern = new TemplatePattern(template);
     this.#start = template.replace(/\{.*$/s, '');
     this.#name = /^[^{]*\{(\w+)\}$/.exec(template)?.[1];
   }
@@ -246,7 +245,7 @@ class PathTail {
     if (!path.startsWith(this.#start, mount.length)) return undefined;
     const parts: Record<string, string> = {};
     if (this.#name === undefined) {
-      const groups = this.#pattern.exec(path.slice(mount.length))?.groups;
+      const groups = this.#pattern.match(path.slice(mount.length));
       if (groups === undefined) return undefined;
       Object.assign(parts, groups);
     } else {
@@ -256,6 +255,21 @@ class PathTail {
     }
     parts['mount'] = mount.startsWith(AUTH) ? mount.slice(AUTH.length) : mount;
     return parts;
+  }
+}
+
+/** Compiles a template at its first use, because a node has hundreds of routes and needs few of them. */
+class TemplatePattern {
+  readonly #template: string;
+  #compiled: RegExp | undefined;
+
+  constructor(template: string) {
+    this.#template = template;
+  }
+
+  match(path: string): Readonly<Record<string, string>> | undefined {
+    this.#compiled ??= patternOf(this.#template);
+    return this.#compiled.exec(path)?.groups;
   }
 }
 

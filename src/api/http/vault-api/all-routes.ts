@@ -59,7 +59,9 @@ export function allRoutes(
     ...kvPathHints,
     ...externalMountRoutes,
   ];
-  return [...kvRoutes, ...routes.sort((a, b) => weightOf(b) - weightOf(a))];
+  const weighted = routes.map((route) => ({ route, weight: weightOf(route) }));
+  weighted.sort((a, b) => b.weight - a.weight);
+  return [...kvRoutes, ...weighted.map(({ route }) => route)];
 }
 
 /**

@@ -315,14 +315,11 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
   return {
     name: options.name,
     summary: options.summary,
-    ...path,
     capability: options.capability,
     access: options.run.kind === 'login' ? 'anonymous' : (options.access ?? 'token'),
     effect,
     setting: options.setting,
     isRepeatableLogin: run.kind === 'login' && run.onAnyNode !== undefined,
-    ...(options.streams === undefined ? {} : { streams: options.streams }),
-    ...(options.http === undefined ? {} : { http: options.http }),
     repeat: options.repeat ?? (effect === 'read' ? 'always' : 'by-id'),
     request: fields,
     response: responseOf(options, isGranting),
@@ -377,6 +374,10 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
         ? { by: 'mount', needsOwnRoles: run.onAnyNode === 'in-outage' }
         : (options.local as Operation['local']),
     run: isGranting && run.kind === 'write' ? warningOfAbsent(run) : run,
+    // These come last, because V8 adds each member after a spread by a slow call, which a node's start would notice.
+    ...path,
+    ...(options.streams === undefined ? {} : { streams: options.streams }),
+    ...(options.http === undefined ? {} : { http: options.http }),
   };
 }
 
