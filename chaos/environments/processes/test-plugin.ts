@@ -23,8 +23,15 @@ export async function buildPlugin(folder: string): Promise<string> {
   await mkdir(folder, { recursive: true });
   await promisify(execFile)('go', ['build', '-buildvcs=false', ...QUICK_BUILD, '-o', file, '.'], {
     cwd: sourcesFor(folder),
-    // Tests have a home folder of their own, but Go's caches are in the real one.
-    env: { ...process.env, HOME: userInfo().homedir, XDG_CACHE_HOME: '', CGO_ENABLED: '0' },
+    env: {
+      ...process.env,
+      // Tests have a home folder of their own, but Go's caches are in the real one.
+      HOME: userInfo().homedir,
+      XDG_CACHE_HOME: '',
+      CGO_ENABLED: '0',
+      // The compiler collects its garbage less often.
+      GOGC: '400',
+    },
   });
   return createHash('sha256')
     .update(await readFile(file))
