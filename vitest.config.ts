@@ -96,8 +96,8 @@ export default defineConfig({
     globalSetup: ['test/harness/current-build.ts', 'test/harness/test-run.ts'],
     setupFiles: ['test/harness/file-setup.ts'],
     // More than CI has cores, because many tests wait for processes and disks, and the long ones wait most.
-    // In the suite "all", other runs of Vitest work beside this one.
-    maxWorkers: hasLongTests && suite !== 'all' ? 4 : 3,
+    // In the suite "all", other runs of Vitest work beside this one. No essential test judges by times.
+    maxWorkers: suite === 'essential' ? 6 : hasLongTests && suite !== 'all' ? 4 : 3,
     restoreMocks: true,
     unstubEnvs: true,
     // Old test files leave their vaults on the heap, and V8 would mark all of it for every 64 MB of new buffers.
