@@ -21,26 +21,32 @@ export async function vaultCommandFor({ face, vault }: Pick<HttpVault, 'face' | 
   await once(server, 'listening');
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   return {
-    async run(line: string, { env, ...changed }: Partial<CliIo> = {}) {
-      const seen = { out: '', err: '' };
-      const io: Partial<CliIo> = {
-        out: (text) => void (seen.out += text),
-        err: (text) => void (seen.err += text),
+    run: (line: string, { env, ...changed }: Partial<CliIo> = {}) =>
+      runVaultLine(line, {
         env: { VAULT_ADDR: address, VAULT_TOKEN: vault.rootToken, ...env },
-        homeDir: '/nowhere',
-        isTerminal: false,
-        readStdin: async () => '',
-        askHidden: async () => undefined,
-        askHiddenText: async () => undefined,
-        signal: new AbortController().signal,
         ...changed,
-      };
-      const status = await runVault(line.split(' '), io as CliIo);
-      return { status, ...seen };
-    },
+      }),
     [Symbol.dispose]() {
       connections.cut();
       server.close();
     },
   };
+}
+
+/** Runs `strongroom vault` in this process. */
+export async function runVaultLine(line: string, changed: Partial<CliIo>) {
+  const seen = { out: '', err: '' };
+  const io: Partial<CliIo> = {
+    out: (text) => void (seen.out += text),
+    err: (text) => void (seen.err += text),
+    homeDir: '/nowhere',
+    isTerminal: false,
+    readStdin: async () => '',
+    askHidden: async () => undefined,
+    askHiddenText: async () => undefined,
+    signal: new AbortController().signal,
+    ...changed,
+  };
+  const status = await runVault(line.split(' '), io as CliIo);
+  return { status, ...seen };
 }
