@@ -2,8 +2,6 @@ export { exportedKinds } from '../plugins/features/index.ts';
 export { RetainedRoot } from '../seal/index.ts';
 export { findBackup } from './backups/find-backup.ts';
 export { asOneFile } from './backups/incremental/read-backup.ts';
-export { searchSnapshot } from './backups/secret-restore/search-snapshot.ts';
-export { takeSecretsBack } from './backups/secret-restore/take-secrets-back.ts';
 export { checkedSnapshot } from './backups/snapshots/checked-snapshot.ts';
 export { describeSnapshot } from './backups/snapshots/describe-snapshot.ts';
 export { PlannedRestart, shouldRestart } from './cluster/consensus/kind-change.ts';

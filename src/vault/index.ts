@@ -42,11 +42,7 @@ export {
 export type { AuditControls } from './core-operations/audit-api/audit-controls.ts';
 export { AUDIT_FILE_MODES } from './core-operations/audit-api/audit-messages.ts';
 export type { AuditNames, HashedFolder } from './core-operations/audit-api/audit-names.ts';
-export type {
-  BackupControls,
-  RestoreSecretsRequest,
-  RestoreSecretsResponse,
-} from './core-operations/cluster/backup-operations.ts';
+export type { BackupControls } from './core-operations/cluster/backup-operations.ts';
 export type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
 export { JOIN_TOKEN_TTL_MS } from './core-operations/cluster/cluster-messages.ts';
 export { bringsForeignRights } from './core-operations/cluster/cluster-operations.ts';

@@ -2,14 +2,11 @@ import { buffer } from 'node:stream/consumers';
 import { type Barrier, SEALED_SPACE } from '../../src/barrier/index.ts';
 import { type Clock, invariant } from '../../src/lib/index.ts';
 import type { RestoreSources } from '../../src/plugins/features/index.ts';
-import { secretsRestorer } from '../../src/server/backups/secret-restore/restore-secrets.ts';
 import type { Store, View } from '../../src/store/index.ts';
-import { noBackups } from '../../src/vault/core-operations/cluster/backup-operations.ts';
-import { type BackupControls, EarlierReleases } from '../../src/vault/index.ts';
+import { EarlierReleases } from '../../src/vault/index.ts';
 
 /** Backups for a vault without a seal. Each is an open view of its store, and its file has only its number. */
 export class KeptBackups implements RestoreSources {
-  readonly controls: BackupControls;
   readonly #kept: { view: View; barrier: Barrier; takenAtMs: number }[] = [];
   readonly #store: Store;
   readonly #clock: Clock;
@@ -19,8 +16,6 @@ export class KeptBackups implements RestoreSources {
     this.#store = store;
     this.#clock = clock;
     this.#barrier = barrier;
-    const opened = { barrierOf: () => Promise.resolve(barrier()) };
-    this.controls = { ...noBackups, restoreSecrets: secretsRestorer({ barrier, opened }) };
   }
 
   take(): Uint8Array {
@@ -32,7 +27,7 @@ export class KeptBackups implements RestoreSources {
     return Uint8Array.of(this.#kept.push(backup) - 1);
   }
 
-  /** The records that a client of `cluster.restoreSecrets` would find. */
+  /** The encrypted records of a backup. */
   async records(file: Uint8Array) {
     const range = { start: Uint8Array.of(SEALED_SPACE), end: Uint8Array.of(SEALED_SPACE + 1) };
     const entries = await this.#find(file).view.range({ ...range, limit: 10_000 });

@@ -28,3 +28,26 @@ export async function restoreItem(
     await v.call('restore.close', { session }, sender);
   }
 }
+
+/** Runs `kv restore` as the command does. */
+export async function restoreKvSecrets(
+  v: Pick<VaultFixture, 'call'>,
+  file: Uint8Array,
+  wanted: RequestOf<'restore.kvBegin'>,
+  sender: Partial<VaultRequest> = {},
+) {
+  const { session } = await v.call('restore.kvOpen', {}, sender);
+  try {
+    await v.call('restore.kvUpload', { session, chunk: file }, sender);
+    await v.call('restore.kvUpload', { session, offset: file.length }, sender);
+    await v.call('restore.kvBegin', { write: true, ...wanted, session }, sender);
+    const secrets: messages.RestoredSecret[] = [];
+    for (let number = 1; ; number++) {
+      const step = await v.call('restore.kvStep', { session, number }, sender);
+      secrets.push(...step.secrets);
+      if (step.isDone) return { secrets };
+    }
+  } finally {
+    await v.call('restore.kvClose', { session }, sender);
+  }
+}

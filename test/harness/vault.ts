@@ -308,7 +308,6 @@ export async function startVault(
       },
     },
     cluster: clusterPort,
-    backups: backups.controls,
     ...(options.custodians === undefined ? {} : { custodians: options.custodians }),
     audit: {
       ...auditPort(),

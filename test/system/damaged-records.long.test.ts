@@ -36,9 +36,9 @@ test('damaged secrets are named, stop no backup, and come back from the last who
   expect(out).toContain('The last verified backup has records that no key decrypts');
   const latest = await run(`kv restore secret/team/ --from ${to} --yes`);
   expect(latest.err).toContain(`The last backup without any: ${whole}`);
-  expect(latest.out).toContain('cannot be decrypted in this snapshot');
+  expect(latest.out).toMatch(/team\/db .*cannot be decrypted in this snapshot/);
 
-  expect(await run(`kv restore secret/team/ --from ${join(to, whole)} --yes`)).toMatchObject({
+  expect(await run(`restore secret secret/team/ --from ${join(to, whole)} --yes`)).toMatchObject({
     status: 0,
   });
   expect((await run('operator damaged list')).out).toContain('Every record can be decrypted');

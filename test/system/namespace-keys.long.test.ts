@@ -1,9 +1,6 @@
-import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
-import { searchSnapshot, takeSecretsBack } from '../../src/server/index.ts';
-import { FEATURES } from '../../src/vault/index.ts';
 import { insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 
@@ -76,21 +73,4 @@ test('tenants outlast rotations, a killed leader, a lost disk and a restore, on 
     await cluster.untilSettled();
     await expectEverywhere(cluster, client, expected);
   }
-});
-
-test('an older client that restores a secret of a tenant from a newer snapshot is told to update', async () => {
-  await using cluster = await TestCluster.start({ voters: 1 });
-  const client = await cluster.client();
-  await addTenant(client, 'tenant');
-  const file = join(cluster.folder, 'new.snapshot');
-  await strongroom(cluster, ['operator', 'snapshot', 'save', file]);
-  await using snapshot = await searchSnapshot(createReadStream(file));
-  // An older client sends only the keyring and the seal.
-  const seal = snapshot.seal.filter(({ name }) => name !== FEATURES.keyRecords.record);
-  const wanted = { namespace: 'tenant', mount: 'secret', path: 'db', version: 0, shares: [] };
-  const flags = { foreign: false, write: false, show: false, reviveDestroyed: false };
-  const results = takeSecretsBack({ ...snapshot, seal }, { ...wanted, ...flags }, (request) =>
-    client.call('cluster.restoreSecrets', request),
-  );
-  await expect(results.next()).rejects.toThrow('use the command line of the release');
 });

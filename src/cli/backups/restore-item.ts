@@ -11,6 +11,16 @@ const CHUNK_BYTES = 512 * 1024;
 /** An HSM may need a minute to open the backup. */
 const CALL_MS = 120_000;
 const CLOSE_MS = 5_000;
+const OF_ITEMS = {
+  open: 'restore.open',
+  upload: 'restore.upload',
+  close: 'restore.close',
+} as const;
+const OF_KV = {
+  open: 'restore.kvOpen',
+  upload: 'restore.kvUpload',
+  close: 'restore.kvClose',
+} as const;
 /** Formats for programs are one document, which is built in memory. */
 const DOCUMENT_ITEMS_MAX = 10_000;
 /** After these errors, everything that was written is known. */
@@ -22,6 +32,13 @@ const IN_PLACE =
 type Source = AsyncIterable<Uint8Array> | string;
 type Item = Omit<RequestOf<'restore.begin'>, 'session' | 'namespace'>;
 type Steps = AsyncIterable<ResponseOf<'restore.step'>>;
+type Backup = ResponseOf<'restore.upload'>;
+
+interface Session {
+  readonly client: ApiClient;
+  readonly session: string;
+  readonly how: Parameters<ApiClient['call']>[2];
+}
 
 /** Lists the cluster's replaced states and configured backups, the newest first. */
 export function restoreSources(cli: Cli): Promise<ResponseOf<'restore.listSources'>> {
@@ -30,7 +47,7 @@ export function restoreSources(cli: Cli): Promise<ResponseOf<'restore.listSource
 
 /** Restores or previews an item, and prints nothing. */
 export function restoreFromSource(cli: Cli, source: Source, item: Item) {
-  return inSession(cli, source, {}, async ({ takenAtMs, warnings }, begin) => {
+  return inItemSession(cli, source, {}, async ({ takenAtMs, warnings }, begin) => {
     const items = warnings.map((detail) => ({ result: 'warning', path: 'backup', detail }));
     let unchanged = 0;
     for await (const step of await begin(item)) {
@@ -46,7 +63,7 @@ export async function restoreItem(cli: Cli, item: Item, source: Source): Promise
   const { io, options } = cli;
   const shares = await readShares(io, options.list('shares-from'));
   const opening = { foreign: options.flag('foreign'), shares };
-  return await inSession(cli, source, opening, async (backup, begin) => {
+  return await inItemSession(cli, source, opening, async (backup, begin) => {
     cli.warn(backup);
     if (options.flag('revive-revoked') && !options.text('as') && item.kind !== 'setting')
       cli.warn({ warnings: [IN_PLACE] });
@@ -57,53 +74,85 @@ export async function restoreItem(cli: Cli, item: Item, source: Source): Promise
       reviveRevoked: options.flag('revive-revoked'),
       reviveDestroyed: options.flag('revive-destroyed'),
       sameServer: options.flag('same-server'),
+      version: options.number('version'),
     });
     return await new Report(cli, backup.takenAtMs).follow(steps);
   });
 }
 
-async function inSession<T>(
+/** Restores or previews secrets for `kv restore`, and passes on each step's results. @returns the backup's facts. */
+export function restoreKvSecrets(
+  cli: Cli,
+  file: AsyncIterable<Uint8Array>,
+  opening: RequestOf<'restore.kvOpen'>,
+  wanted: Omit<RequestOf<'restore.kvBegin'>, 'session' | 'namespace'>,
+  onStep: (secrets: readonly messages.RestoredSecret[]) => void,
+): Promise<Backup> {
+  return inSession(cli, OF_KV, file, opening, async ({ client, session, how, backup }) => {
+    await client.call('restore.kvBegin', { ...wanted, namespace: cli.namespace, session }, how);
+    const step = (number: number) => client.call('restore.kvStep', { session, number }, how);
+    for await (const { secrets } of stepsOf(step)) onStep(secrets);
+    return backup;
+  });
+}
+
+function inItemSession<T>(
   cli: Cli,
   source: Source,
   opening: RequestOf<'restore.open'>,
-  run: (backup: ResponseOf<'restore.upload'>, begin: (item: Item) => Promise<Steps>) => Promise<T>,
+  run: (backup: Backup, begin: (item: Item) => Promise<Steps>) => Promise<T>,
+): Promise<T> {
+  const request = typeof source === 'string' ? { ...opening, source } : opening;
+  return inSession(cli, OF_ITEMS, source, request, ({ client, session, how, backup }) =>
+    run(backup, async (item) => {
+      await client.call('restore.begin', { ...item, namespace: cli.namespace, session }, how);
+      return stepsOf((number) => client.call('restore.step', { session, number }, how));
+    }),
+  );
+}
+
+async function inSession<T>(
+  cli: Cli,
+  operations: typeof OF_ITEMS | typeof OF_KV,
+  source: Source,
+  opening: RequestOf<'restore.open'>,
+  run: (session: Session & { readonly backup: Backup }) => Promise<T>,
 ): Promise<T> {
   const client = await cli.client();
   // The right to restore belongs to the root namespace, wherever the item is.
   const how = { namespace: '', signal: cli.io.signal, timeoutMs: CALL_MS };
-  const request = typeof source === 'string' ? { ...opening, source } : opening;
-  const { session } = await client.call('restore.open', request, how);
-  async function* steps(): Steps {
-    for (let number = 1; ; number++) {
-      const step = await client.call('restore.step', { session, number }, how);
-      yield step;
-      if (step.isDone) return;
-    }
-  }
+  const { session } = await client.call(operations.open, opening, how);
   try {
-    return await run(await upload(client, session, source, how), async (item) => {
-      await client.call('restore.begin', { ...item, namespace: cli.namespace, session }, how);
-      return steps();
-    });
+    const backup = await upload({ client, session, how }, operations.upload, source);
+    return await run({ client, session, how, backup });
   } finally {
     // The leader also ends an idle session by itself.
     await client
-      .call('restore.close', { session }, { namespace: '', timeoutMs: CLOSE_MS })
+      .call(operations.close, { session }, { namespace: '', timeoutMs: CLOSE_MS })
       .catch(() => {});
   }
 }
 
+async function* stepsOf<Step extends { readonly isDone: boolean }>(
+  run: (number: number) => Promise<Step>,
+): AsyncGenerator<Step> {
+  for (let number = 1; ; number++) {
+    const step = await run(number);
+    yield step;
+    if (step.isDone) return;
+  }
+}
+
 async function upload(
-  client: ApiClient,
-  session: string,
+  { client, session, how }: Session,
+  operation: 'restore.upload' | 'restore.kvUpload',
   source: Source,
-  how: Parameters<ApiClient['call']>[2],
-): Promise<ResponseOf<'restore.upload'>> {
+): Promise<Backup> {
   let offset = 0;
   let pending: Uint8Array = new Uint8Array();
   const send = async () => {
     const chunk = pending.subarray(0, CHUNK_BYTES);
-    const response = await client.call('restore.upload', { session, offset, chunk }, how);
+    const response = await client.call(operation, { session, offset, chunk }, how);
     offset += chunk.length;
     pending = pending.subarray(chunk.length);
     return response;

@@ -1,5 +1,5 @@
 import { StrongroomError, utf8Text } from '../../lib/index.ts';
-import type { messages, RequestOf } from '../../lib/wire/index.ts';
+import type { messages } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
@@ -9,10 +9,9 @@ import { folderPath } from '../input/secret-path.ts';
 import { readShares } from '../input/secret-text.ts';
 import { renderTable, textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
-import { resolveTarget } from '../requests/target.ts';
 import { mountFlag } from './kv-path.ts';
-import { SOURCE, snapshotAt, snapshotTools } from './operator/snapshot.ts';
-import { openingFlags } from './restore.ts';
+import { SOURCE, snapshotAt } from './operator/snapshot.ts';
+import { openingFlags, versionFlag } from './restore.ts';
 
 export const kvRestoreCommand: CommandTable = {
   'kv restore': {
@@ -21,9 +20,7 @@ export const kvRestoreCommand: CommandTable = {
     flags: {
       '--from <file>': flag.text(SOURCE, { isRequired: true }),
       ...mountFlag,
-      '--version <number>': flag.count(
-        'a version other than the one that was current in the backup',
-      ),
+      ...versionFlag,
       '--yes': "don't ask for confirmation",
       '--show-values': 'show the values, if you may read them',
       '--revive-destroyed': 'include what has been destroyed since then',
@@ -34,7 +31,7 @@ export const kvRestoreCommand: CommandTable = {
 };
 
 /** A restored secret, with its value as text. */
-type RestoredSecret = Omit<messages.ClusterRestoredSecret, 'data'> & { readonly data?: string };
+type RestoredSecret = Omit<messages.RestoredSecret, 'data'> & { readonly data?: string };
 
 const words: Readonly<Record<string, string>> = {
   same: 'the same',
@@ -72,49 +69,39 @@ async function restore(cli: Cli, path: string): Promise<number> {
 /** Sends the snapshot to the cluster once, to preview the secrets in it or to restore them. */
 async function pass(cli: Cli, path: string, write: boolean): Promise<RestoredSecret[]> {
   const { io, options } = cli;
-  const { namespace, ...target } = resolveTarget(io, options);
-  // The right to restore belongs to the root namespace, wherever the secrets are.
-  await using client = await io.connect({ ...target, namespace: '' });
-  const restoreStep = (payload: RequestOf<'cluster.restoreSecrets'>) =>
-    client.call('cluster.restoreSecrets', payload, { signal: io.signal });
-  // Checks the right before a large file is read.
-  await restoreStep({ step: 'ask' });
-  const { searchSnapshot, takeSecretsBack } = await snapshotTools();
+  const { restoreKvSecrets } = await import('../backups/restore-item.ts');
   const from = options.text('from') ?? '';
   if (from === '-' && !options.flag('yes'))
     throw usageError('Cannot read standard input twice: add --yes, or use a file');
   const shares = await readShares(io, options.list('shares-from'));
-  await using snapshot = await searchSnapshot(snapshotAt(io, from));
-  const isFirstPass = !write || options.flag('yes');
-  if (isFirstPass) cli.warn({ warnings: [...snapshot.warnings] });
-  const request = {
+  const opening = { shares, foreign: options.flag('foreign') };
+  const wanted = {
     ...folderPath(path, options.text('mount')),
-    namespace,
-    shares,
-    foreign: options.flag('foreign'),
     version: options.number('version') ?? 0,
     show: options.flag('show-values'),
     reviveDestroyed: options.flag('revive-destroyed'),
     write,
   };
-  const secrets: messages.ClusterRestoredSecret[] = [];
-  try {
-    for await (const some of takeSecretsBack(snapshot, request, restoreStep)) secrets.push(...some);
-  } catch (error) {
+  const secrets: messages.RestoredSecret[] = [];
+  const backup = await restoreKvSecrets(cli, snapshotAt(io, from), opening, wanted, (some) =>
+    secrets.push(...some),
+  ).catch((error: unknown) => {
     if (secrets.some(({ written }) => written > 0)) {
       print(cli, secrets.map(legible));
       io.err('The restore stopped after these secrets: run the command again\n');
     }
     throw error;
-  }
+  });
+  const isFirstPass = !write || options.flag('yes');
+  if (isFirstPass) cli.warn(backup);
   if (secrets.length > 0) return secrets.map(legible);
   throw new StrongroomError(
     'kv.not-found',
-    `Cannot find ${path} in the snapshot of ${timeText(snapshot.takenAtMs)}: a folder must end with "/"`,
+    `Cannot find ${path} in the snapshot of ${timeText(backup.takenAtMs)}: a folder must end with "/"`,
   );
 }
 
-function legible(secret: messages.ClusterRestoredSecret): RestoredSecret {
+function legible(secret: messages.RestoredSecret): RestoredSecret {
   const { data, ...rest } = secret;
   return data === undefined ? rest : { ...rest, data: utf8Text(data) };
 }

@@ -11,6 +11,9 @@ export const openingFlags = {
   '--foreign': 'accept a snapshot of another cluster that the leader can decrypt',
   '--shares-from <@file...>': 'key shares from the time of the backup, one per file',
 };
+export const versionFlag = {
+  '--version <number>': flag.count('a version other than the one that was current in the backup'),
+};
 const destroyed = { '--revive-destroyed': 'include KV versions that were destroyed since then' };
 const revoked = {
   '--revive-revoked': 'with --as: include what the original has revoked since then',
@@ -27,12 +30,10 @@ export const restoreCommands: CommandTable = {
   ...command('auth', 'an auth method', 'its path below auth/', revoked),
   ...command('namespace', 'a namespace and those inside it', 'its path', ofMounts),
   ...command('key', 'a key of an engine', 'MOUNT/NAME, or its path in policies', revoked),
-  ...command(
-    'secret',
-    'KV secrets, except rotated values',
-    'MOUNT/PATH, or MOUNT/FOLDER/',
-    destroyed,
-  ),
+  ...command('secret', 'KV secrets, except rotated values', 'MOUNT/PATH, or MOUNT/FOLDER/', {
+    ...destroyed,
+    ...versionFlag,
+  }),
   ...command('policy', 'a policy', 'its name'),
   ...command('setting', 'a role, user, group or other setting', 'the path at which it is read', {
     '--revive-revoked': 'let a deleted user return with their old password',

@@ -15,7 +15,6 @@ export type { PrepareUse } from './first-use.ts';
 export { githubEngine } from './github/github-engine.ts';
 export { googleEngine } from './google/google-engine.ts';
 export { kmipEngine } from './kmip/kmip-engine.ts';
-export { backedUp, planSecretRestore } from './kv/guarded/restore-secret.ts';
 export { type KvOptions, kvEngine } from './kv/kv-engine.ts';
 export { Hooks as RotationHooks } from './kv/rotation/hooks.ts';
 export { kinds as kvKinds } from './kv/secret.ts';

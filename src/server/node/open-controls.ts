@@ -17,7 +17,7 @@ import { otherNodes } from '../serving/forwarding/other-nodes.ts';
 import type { Rehearsals } from '../serving/import-rehearsal/rehearsals.ts';
 import type { ClusterAccess, ProcessDeps } from '../serving/open-vault.ts';
 import { createAuditControls } from '../serving/operations/audit-controls.ts';
-import { openBackups } from '../serving/operations/backup-controls.ts';
+import { backupControls } from '../serving/operations/backup-controls.ts';
 import {
   type ClusterControlsDeps,
   createClusterControls,
@@ -57,7 +57,7 @@ export function openControls(core: Core, controlKey: ControlKey): ProcessDeps {
     audit: createAuditControls({ ...core, key: gate.auditKey }),
     recovery: openRecoveryControls(core, custody, controlKey),
     backups: {
-      ...openBackups(core, core, closers),
+      ...backupControls(core, core.seal),
       replaced: closers.own(
         'comparisons',
         replacedControls(core, () => late.vault.get()),

@@ -3,6 +3,7 @@ import { StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
 import { KEY } from '../../../src/plugins/engines/transit/keys/key-record.ts';
 import { plugins } from '../../../src/server/plugins.ts';
 import { damageLast } from '../../harness/damage-last.ts';
+import { restoreKvSecrets } from '../../harness/restore-item.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
 const TAMPERED = 'barrier.tampered';
@@ -212,23 +213,22 @@ it('a write with check-and-set does not replace a damaged policy', async () => {
   expect(await v.codeOf('policy.put', { ...policy, cas: 0 })).toBe(TAMPERED);
 });
 
-it('a restore over damaged metadata revives a destroyed version only on request, and explains cas_required', async () => {
+it('a restore over damaged metadata revives a destroyed version only on request, also with cas_required', async () => {
   await using v = await start();
   await v.call('kv.put', { ...db, data });
-  const records = await v.backups.records(v.backups.take());
-  const restore = async (reviveDestroyed: boolean) => {
-    const request = { ...db, step: 'data', records, write: true, reviveDestroyed };
-    return (await v.call('cluster.restoreSecrets', request)).secrets[0];
-  };
+  const backup = v.backups.take();
+  const restore = async (reviveDestroyed: boolean) =>
+    (await restoreKvSecrets(v, backup, { ...db, reviveDestroyed })).secrets[0];
   await damageLast(v, 2);
   expect(await restore(false)).toMatchObject({ written: 1 });
   await v.call('kv.destroy', { ...db, versions: [1] });
   await damageLast(v, 2);
   expect((await restore(false))?.reason).toContain('--revive-destroyed');
   await v.call('kv.putConfig', { mount: 'secret', casRequired: true });
-  expect((await restore(true))?.reason).toContain('kv metadata delete');
-  await v.call('kv.deleteMetadata', db);
-  expect(await restore(true)).toMatchObject({ written: 1 });
+  expect(await restore(true)).toMatchObject({
+    written: 1,
+    warnings: [expect.stringContaining('deleted for good')],
+  });
 });
 
 it('a namespace that has lost its key is reported, and can be deleted', async () => {

@@ -48,7 +48,7 @@ export function mayPurgeDamaged(c: DroppingContext & SecretContext, path: string
   return mayDropDamaged(c, location, `${c.mount.path}/metadata/${path}`);
 }
 
-/** Lets a deletion or a restore start from nothing if the secret's metadata is damaged. Its handler must read that before it writes. */
+/** Lets a deletion start from nothing if the secret's metadata is damaged, and tells other writes what to do. Its handler must read that before it writes. */
 export function replacingDamaged(order: RotationOrder, operation: Operation): Operation {
   const { run } = operation;
   invariant(run.kind === 'write', 'The handler needs a transaction');
@@ -57,12 +57,12 @@ export function replacingDamaged(order: RotationOrder, operation: Operation): Op
     // The current version is unknown, so no check-and-set can succeed.
     if (!provesDamage(error) || request['cas'] !== undefined) throw error;
     if (!mayPurgeDamaged(c, path)) throw error;
-    if (operation.capability === 'delete') await requireNoIntactVersion(c, path);
-    else if (c.isRepair !== true)
+    if (operation.capability !== 'delete')
       throw new StrongroomError(
         'barrier.tampered',
         'Cannot write the secret: its metadata cannot be decrypted. Restore it from a backup, or first delete it for good with "strongroom kv metadata delete"',
       );
+    await requireNoIntactVersion(c, path);
     await purgeSecret(order, c, path);
     c.afterCommit(() => c.log.warn({ operation: operation.name }, PURGED));
     const response = await run.handle(c, request);

@@ -35,13 +35,12 @@ export const restoredPlainSecrets: RestoredSecrets = {
           ? WOULD_REVEAL
           : writeRefusal(secrets, target, creates, [{ data }]),
       value: {
-        put: { data },
         reveal,
         write() {
           requireOpen(storage, mount);
           secrets.write(target, { as: 'put', creates, fields: { data } });
           storage.put(mount.area(SECRET), segments, source.isBeside ? reveal() : data);
-          return Promise.resolve(0);
+          return Promise.resolve({ version: 0, warnings: [] });
         },
       },
     };

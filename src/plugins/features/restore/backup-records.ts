@@ -13,12 +13,20 @@ export interface BackupRecord {
   readonly deadline: { readonly expiresAtMs?: number };
 }
 
+interface Page {
+  readonly records: readonly BackupRecord[];
+  /** The number of records that cannot be decrypted. */
+  readonly damaged: number;
+  /** The paths of all records, also of those whose values are damaged. */
+  readonly paths: readonly (readonly string[])[];
+}
+
 /** The backup's records below a folder, in pages. Their values are overwritten when the next page is read. */
 export async function* pagesOf(
   { backup, source }: RestoreJob,
   area: RecordArea,
   folder: readonly string[] = [],
-): AsyncGenerator<{ readonly records: readonly BackupRecord[]; readonly damaged: number }> {
+): AsyncGenerator<Page> {
   const barrier = backup.barrier.aside();
   const range = barrier.rangeBelow({ ...area, path: folder });
   const wasOnHold = clusterHold(source) !== undefined;
@@ -32,9 +40,11 @@ export async function* pagesOf(
     });
     const last = entries.at(-1);
     if (last === undefined) return;
+    const paths: (readonly string[])[] = [];
     const records = entries.flatMap(({ key, value, expiresAtMs }) => {
       const record = unlessDamaged(() => {
         const location = barrier.openLocation(key);
+        paths.push(location.path);
         const opened = barrier.openValue(location, value);
         const isDue = wasOnHold && isPostponed(source, area, location.path, opened);
         const dueAtMs = isDue ? 1 : expiresAtMs;
@@ -44,7 +54,7 @@ export async function* pagesOf(
       return record === DAMAGED ? [] : [record];
     });
     try {
-      yield { records, damaged: entries.length - records.length };
+      yield { records, paths, damaged: entries.length - records.length };
     } finally {
       for (const { value } of records) value.fill(0);
     }

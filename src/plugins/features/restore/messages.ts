@@ -7,6 +7,13 @@ export const id = {
 } as const;
 const name = { type: 'string', max: 4096, sensitive: true, approversRead: true } as const;
 
+export const opening = {
+  foreign: { type: 'bool', about: 'Accept a snapshot of a cluster that the leader can unseal' },
+  shares: { type: { list: 'string' }, sensitive: true, about: 'Key shares of its time' },
+} as const satisfies MessageSpec;
+
+export const stepNumber = { type: 'uint32', about: 'Counts the steps, from 1' } as const;
+
 export const selection = {
   session: id,
   kind: {
@@ -27,6 +34,12 @@ export const selection = {
     type: 'bool',
     about: 'Skip what would give a static role or library a server with another address',
   },
+  version: {
+    type: 'uint32',
+    since: '0.5.0',
+    isVital: true,
+    about: 'The version of a KV 2 secret; 0: the one that was current',
+  },
 } as const satisfies MessageSpec;
 
 export type Selection = MessageOf<typeof selection>;
@@ -46,6 +59,25 @@ const item = message('RestoreItem', {
   },
   path: { type: 'string', sensitive: true, about: 'From the root namespace' },
   detail: { type: 'string', sensitive: true, about: 'The change, or the reason' },
+});
+
+export const restoredSecret = message('RestoredSecret', {
+  path: {
+    type: 'string',
+    sensitive: true,
+    about: 'Below the mount; "*" stands for a name that the caller may not list',
+  },
+  version: { type: 'uint32', about: 'The version in the snapshot' },
+  createdAtMs: { type: 'uint64', about: 'When it was written' },
+  state: {
+    type: 'string',
+    about:
+      'The current state: same, changed, deleted, missing, damaged or destroyed; gone: not in the snapshot either; hidden: the caller may not know',
+  },
+  written: { type: 'uint32', about: 'The new version; 0: none was written' },
+  reason: { type: 'string', about: 'Why none was written' },
+  data: { type: 'bytes', optional: true, sensitive: true, about: 'The data, if it was requested' },
+  warnings: { type: { list: 'string' }, about: 'Warnings of the write' },
 });
 
 export const progress = {

@@ -10,13 +10,14 @@ import {
   type Plugin,
   type ProcedureContext,
   pluginError,
+  type ResponseFields,
   type SoundView,
   type StorageTransaction,
   type VaultCore,
 } from '../../../vault/index.ts';
 import { openStorageView } from '../../../vault/storage/index.ts';
 import type { DueNamespaces } from '../indexing/due-namespaces.ts';
-import type { Selection, storedSource } from './messages.ts';
+import type { restoredSecret, Selection, storedSource } from './messages.ts';
 
 /** An authenticated and unsealed state. Disposal deletes what was staged on the leader's disk. */
 export interface OpenedBackup extends AsyncDisposable {
@@ -61,12 +62,14 @@ export interface RestoreDeps {
   readonly sources: RestoreSources | undefined;
 }
 
-/** A line of the report. `left` stays as it is on purpose, and `skipped` could not be restored. */
+/** A line of the report. `left` stays as it is on purpose, `skipped` could not be restored, and `absent` has no value in the backup. */
 export interface Outcome {
-  readonly result: 'restored' | 'planned' | 'same' | 'left' | 'skipped' | 'warning';
+  readonly result: 'restored' | 'planned' | 'same' | 'left' | 'skipped' | 'absent' | 'warning';
   /** From the root namespace. */
   readonly path: string;
   readonly detail: string;
+  /** The same result of a secret, as `kv restore` reports it. */
+  readonly secret?: ResponseFields<typeof restoredSecret> & { readonly path: string };
 }
 
 /** Yields after each bounded piece of work, so that a request can end there. */

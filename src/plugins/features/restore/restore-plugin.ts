@@ -17,9 +17,18 @@ import {
   revision,
   systemKind,
 } from '../../../vault/index.ts';
-import { id, progress, type Selection, selection, storedSource } from './messages.ts';
+import { kvRestoreOperations } from './kv-restore.ts';
+import {
+  id,
+  opening,
+  progress,
+  type Selection,
+  selection,
+  stepNumber,
+  storedSource,
+} from './messages.ts';
 import { holdGauge, release, releaseCluster } from './release.ts';
-import { type RestoreDeps, RestoreJob, type Steps } from './restore-job.ts';
+import { type RestoreDeps, type RestoreJob, type Steps } from './restore-job.ts';
 import { restoreKey } from './restore-keys.ts';
 import { restoreNamedMount } from './restore-mount.ts';
 import { restoreNamespace } from './restore-namespace.ts';
@@ -27,8 +36,17 @@ import { restorePolicy } from './restore-policy.ts';
 import { restoreNamedSecrets } from './restore-secrets.ts';
 import { restoreSetting } from './restore-setting.ts';
 import { requireStoredSources } from './rights.ts';
+import {
+  beginOnce,
+  closeOperation,
+  face,
+  isGuarded,
+  runStep,
+  uploadedSession,
+  uploadOperation,
+} from './session-operations.ts';
 import { Sessions } from './sessions.ts';
-import { eraseAbandoned, useConsent } from './staging.ts';
+import { eraseAbandoned } from './staging.ts';
 
 const KINDS = new Map<string, (job: RestoreJob) => Steps>([
   ['mount', restoreNamedMount],
@@ -42,11 +60,11 @@ const KINDS = new Map<string, (job: RestoreJob) => Steps>([
 
 /** Shorter than a client's attempt, so that a silent store does not hide the replaced states. */
 const LIST_MS = 4_000;
-const face = { capability: 'update', rootNamespaceOnly: true, repeat: 'always' } as const;
 
 /** `forget` ends all sessions. Call it when the node is sealed or stops. */
 export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
   const sessions = new Sessions(deps);
+  const kvSessions = new Sessions(deps);
   return {
     kind: 'system',
     type: 'restore',
@@ -58,6 +76,11 @@ export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
       'close',
       'begin',
       'step',
+      'kvOpen',
+      'kvUpload',
+      'kvClose',
+      'kvBegin',
+      'kvStep',
       'release',
       'releaseCluster',
     ],
@@ -71,6 +94,7 @@ export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
       ...fileOperations(sessions),
       begin(deps, sessions),
       step(deps, sessions),
+      ...kvRestoreOperations(deps, kvSessions),
       release(deps),
       releaseCluster(deps),
     ],
@@ -79,7 +103,10 @@ export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
       { name: 'partial-restores', run: () => eraseAbandoned(deps.core, sessions) },
       holdGauge(deps),
     ],
-    forget: () => sessions.forget(),
+    forget() {
+      sessions.forget();
+      kvSessions.forget();
+    },
   };
 }
 
@@ -115,11 +142,7 @@ function fileOperations(sessions: Sessions): readonly Operation[] {
       pathTemplate: 'sys/restore/open',
       needsSudo: ({ foreign, shares }) => foreign || shares.length > 0,
       request: {
-        foreign: {
-          type: 'bool',
-          about: 'Accept a snapshot of a cluster that the leader can unseal',
-        },
-        shares: { type: { list: 'string' }, sensitive: true, about: 'Key shares of its time' },
+        ...opening,
         source: {
           type: 'string',
           max: 256,
@@ -129,70 +152,18 @@ function fileOperations(sessions: Sessions): readonly Operation[] {
       response: { revision, session: { ...id, about: 'The id of the session' } },
       run: {
         kind: 'procedure',
-        handle(c, opening) {
-          if (opening.source !== '') requireStoredSources(c);
-          return { session: sessions.open(c, opening) };
+        handle(c, request) {
+          if (request.source !== '') requireStoredSources(c);
+          return { session: sessions.open(c, request) };
         },
       },
     }),
-    defineOperation({
-      ...face,
-      name: 'restore.upload',
-      summary: 'Adds a chunk to the backup; an empty one ends the file, which is then checked',
-      pathTemplate: 'sys/restore/upload',
-      request: {
-        session: id,
-        offset: { type: 'uint64', about: 'The number of bytes before this chunk' },
-        chunk: { type: 'bytes', max: 1 << 20, sensitive: true, about: 'A part of the snapshot' },
-      },
-      response: {
-        revision,
-        sha256: { type: 'string', about: 'After the last chunk: the digest of the file' },
-        takenAtMs: { type: 'uint64', about: 'After the last chunk: when it was taken' },
-        warnings: { type: { list: 'string' }, sensitive: true, about: 'Warnings about its origin' },
-        isReading: { type: 'bool', about: 'Send the empty chunk again' },
-      },
-      run: {
-        kind: 'procedure',
-        async handle(c, request) {
-          const session = sessions.get(c, request.session);
-          await session.upload(request.offset, request.chunk);
-          if (!session.isComplete) return {};
-          if (await session.isReading()) return { isReading: true };
-          const { identity, takenAtMs, warnings } = await session.backup();
-          return { sha256: identity.sha256 ?? '', takenAtMs, warnings };
-        },
-      },
-    }),
-    defineOperation({
-      ...face,
-      name: 'restore.close',
-      summary: 'Ends a session, and deletes its backup from the leader',
-      pathTemplate: 'sys/restore/close',
-      request: { session: id },
-      response: { revision },
-      run: {
-        kind: 'procedure',
-        async handle(c, { session }) {
-          if (sessions.has(session) && sessions.get(c, session)) await sessions.close(session);
-          return {};
-        },
-      },
-    }),
+    uploadOperation({ name: 'restore.upload', pathTemplate: 'sys/restore/upload' }, id, sessions),
+    closeOperation({ name: 'restore.close', pathTemplate: 'sys/restore/close' }, id, sessions),
   ];
 }
 
 function begin(deps: RestoreDeps, sessions: Sessions): Operation {
-  const uploaded = (c: Parameters<Sessions['get']>[0], request: Selection) => {
-    const restore = KINDS.get(request.kind);
-    if (restore === undefined)
-      throw invalidRequest(
-        `Invalid request: "kind" must be one of ${[...KINDS.keys()].join(', ')}`,
-      );
-    const session = sessions.get(c, request.session);
-    if (!session.isComplete) throw invalidRequest('Cannot begin: the upload has not ended');
-    return { session, restore };
-  };
   return defineOperation({
     ...face,
     name: 'restore.begin',
@@ -202,7 +173,8 @@ function begin(deps: RestoreDeps, sessions: Sessions): Operation {
     request: selection,
     response: { revision },
     async consent(c, request) {
-      const { session } = uploaded(c, request);
+      restoreOf(request);
+      const session = uploadedSession(sessions, c, request.session);
       if (!isGuarded(request) || session.job !== undefined) return undefined;
       const { identity, clusterId, takenAtMs } = await session.backup();
       const file = {
@@ -224,25 +196,19 @@ function begin(deps: RestoreDeps, sessions: Sessions): Operation {
     },
     run: {
       kind: 'procedure',
-      async handle(c, request) {
-        const { session, restore } = uploaded(c, request);
-        if (session.job !== undefined) {
-          if (JSON.stringify(session.job.selection) === JSON.stringify(request)) return {};
-          throw invalidRequest('Cannot begin: a session restores only one item');
-        }
-        const backup = await session.backup();
-        const job = new RestoreJob(deps, c, { id: request.session, backup, selection: request });
-        if (isGuarded(request)) await useConsent(job);
-        session.begin(job, restore(job));
-        return {};
-      },
+      handle: (c, request) => beginOnce(deps, sessions, c, request, restoreOf(request)),
     },
   });
 }
 
-/** Secrets and settings need no consent here, because they are written as plain requests would write them. */
-function isGuarded({ kind, write }: Selection): boolean {
-  return write && !['secret', 'policy', 'setting'].includes(kind);
+/** @throws StrongroomError `request.invalid` */
+function restoreOf({ kind, version }: Selection): (job: RestoreJob) => Steps {
+  const restore = KINDS.get(kind);
+  if (restore === undefined)
+    throw invalidRequest(`Invalid request: "kind" must be one of ${[...KINDS.keys()].join(', ')}`);
+  if (version !== 0 && kind !== 'secret')
+    throw invalidRequest('Invalid request: only a secret has a "version"');
+  return restore;
 }
 
 function step(deps: RestoreDeps, sessions: Sessions): Operation {
@@ -251,17 +217,17 @@ function step(deps: RestoreDeps, sessions: Sessions): Operation {
     name: 'restore.step',
     summary: 'Restores or previews the next part of the item, and returns the results',
     pathTemplate: 'sys/restore/step',
-    request: { session: id, number: { type: 'uint32', about: 'Counts the steps, from 1' } },
+    request: { session: id, number: stepNumber },
     response: progress,
     run: {
       kind: 'procedure',
-      handle(c, request) {
-        const session = sessions.get(c, request.session);
-        const { job } = session;
-        job?.backup.requireKept?.();
-        if (job?.selection.write === true) deps.core.backend.requireDiskSpace?.();
-        if (job !== undefined && isGuarded(job.selection)) job.requireSameCustody();
-        return session.step(c, request.number);
+      async handle(c, { session, number }) {
+        const { outcomes, isDone } = await runStep(deps, sessions.get(c, session), c, number);
+        const items = outcomes
+          .filter(({ result }) => result !== 'same' && result !== 'absent')
+          .map(({ result, path, detail }) => ({ result, path, detail }));
+        const unchanged = outcomes.filter(({ result }) => result === 'same').length;
+        return { items, unchanged, isDone };
       },
     },
   });

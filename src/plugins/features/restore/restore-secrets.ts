@@ -28,13 +28,23 @@ const NOW: Partial<Record<SecretPlan['state'], string>> = {
   damaged: 'damaged',
 };
 
-interface Route {
+export interface Route {
   readonly engine: RestoredSecrets;
   readonly source: SourceMount;
   readonly target: MountIn;
   /** The secret or folder in both mounts. */
   readonly name: string;
   readonly newName: string;
+  /**
+   * For `kv restore`, which writes as `kv put` does: it replaces rotated values, obeys `max_versions`, and needs no
+   * right to list.
+   */
+  readonly asPut?: {
+    /** Whether results have the secrets' values. */
+    readonly show: boolean;
+    /** Why none of the secrets can be restored. */
+    readonly obstacle: string | undefined;
+  };
 }
 
 export async function* restoreNamedSecrets(job: RestoreJob): Steps {
@@ -42,6 +52,8 @@ export async function* restoreNamedSecrets(job: RestoreJob): Steps {
   const engine = job.pluginOf(named.source.mount).restoredSecrets;
   if (engine === undefined)
     throw refused('this engine has no single secrets; restore a key or the mount');
+  if (job.selection.version !== 0 && named.source.mount.type !== 'kv')
+    throw refused('this engine has no versions');
   if (isFolder(named.name) !== isFolder(named.newName))
     throw invalidRequest(
       'Cannot restore: both names must be secrets, or folders that end with "/"',
@@ -52,14 +64,14 @@ export async function* restoreNamedSecrets(job: RestoreJob): Steps {
     return;
   }
   const outcome = await restoreOne(job, route, named.name);
-  if (outcome === undefined)
+  if (outcome.result === 'absent')
     throw notInBackup('a value of this secret; a folder must end with "/"');
   yield [outcome.result === 'left' ? { ...outcome, result: 'skipped' } : outcome];
 }
 
 /** Restores the secrets that the caller can find by listing. @returns whether the backup has any. */
 export async function* restoreFolder(job: RestoreJob, route: Route): Steps<boolean> {
-  const { engine, source, name } = route;
+  const { engine, source, name, asPut } = route;
   const { namespace, mount } = source.original ?? source;
   const folder = `${pathIn({ namespace, mount })}/${name}`;
   const unlisted: Outcome = {
@@ -67,29 +79,28 @@ export async function* restoreFolder(job: RestoreJob, route: Route): Steps<boole
     path: `${folder}*`,
     detail: 'secrets that this token may not list',
   };
-  if (job.guardIn(namespace).list({ mount, path: name }) === undefined) {
+  if (asPut === undefined && job.guardIn(namespace).list({ mount, path: name }) === undefined) {
     yield [unlisted];
     return true;
   }
   let hasAny = false;
   let hasUnlisted = false;
-  for await (const { records, damaged } of pagesOf(
-    job,
-    source.mount.area(engine.kind),
-    folderSegments(name, 'from'),
-  )) {
+  // Values are returned one by one, because each may fill a response.
+  const atOnce = asPut?.show ? 1 : SECRETS_AT_ONCE;
+  const area = source.mount.area(engine.kind);
+  for await (const page of pagesOf(job, area, folderSegments(name, 'from'))) {
     const guard = job.guardIn(namespace);
-    const paths = records
-      .map(({ path }) => path.join('/'))
-      .filter((path) => guard.isListed({ mount, path }, name));
+    const paths = page.paths
+      .map((path) => path.join('/'))
+      .filter((path) => asPut !== undefined || guard.isListed({ mount, path }, name));
     hasAny = true;
-    hasUnlisted ||= paths.length < records.length;
-    yield damageReport(folder, damaged);
+    hasUnlisted ||= paths.length < page.paths.length;
+    yield damageReport(folder, page.records.length + page.damaged - page.paths.length);
     while (paths.length > 0) {
       const all = await Promise.allSettled(
-        paths.splice(0, SECRETS_AT_ONCE).map((path) => restoreOne(job, route, path)),
+        paths.splice(0, atOnce).map((path) => restoreOne(job, route, path)),
       );
-      yield all.flatMap((one) => (one.status === 'fulfilled' ? (one.value ?? []) : []));
+      yield all.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
       for (const one of all) if (one.status === 'rejected') throw one.reason;
     }
   }
@@ -111,50 +122,60 @@ export function backedUpSecret(
     isBeside,
     read: (kind, at) => job.source.get(source.mount.area(kind), at),
     present: source.original?.mount,
-    version: 0,
+    version: job.selection.version,
     takenAtMs: job.backup.takenAtMs,
     reviveDestroyed: job.selection.reviveDestroyed,
   };
 }
 
-/** @returns undefined if the backup has no value. */
-async function restoreOne(
-  job: RestoreJob,
-  route: Route,
-  name: string,
-): Promise<Outcome | undefined> {
-  const { engine, source, target } = route;
+/** Restores or previews one secret, in a transaction of its own. */
+export async function restoreOne(job: RestoreJob, route: Route, name: string): Promise<Outcome> {
+  const { engine, source, target, asPut } = route;
   const newName = route.newName + name.slice(route.name.length);
   const path = pathIn(target, newName);
   const isBeside = path !== pathIn(source.original ?? source, name);
-  const outcome = (result: Outcome['result'], detail: string) => ({ result, path, detail });
+  let secret: NonNullable<Outcome['secret']> = { path: newName, state: 'hidden' };
+  const outcome = (result: Outcome['result'], detail = '') => ({ result, path, detail, secret });
+  const unwritten = (result: 'left' | 'skipped', reason: string) => ({
+    ...outcome(result, reason),
+    secret: { ...secret, reason },
+  });
   try {
     return await transactIn(
       job,
       target,
     )(async (storage) => {
-      const secret = backedUpSecret(job, source, name, isBeside);
-      const plan = engine.plan(job.secretContext(storage, target), secret, newName);
+      const backedUp = backedUpSecret(job, source, name, isBeside);
+      const plan = engine.plan(job.secretContext(storage, target), backedUp, newName);
       const { state, obstacle, refusal, value } = plan;
-      if (state === 'same') return outcome('same', '');
-      if (obstacle !== undefined) return outcome(state === 'gone' ? 'skipped' : 'left', obstacle);
-      if (refusal !== undefined) return outcome('skipped', refusal);
-      if (value === undefined) return undefined;
-      if (plan.isRotated)
-        return outcome('left', 'it is rotated, so its old value may no longer work; use --as');
-      const version = job.selection.write ? await value.write() : 0;
+      secret = { path: newName, state, ...plan.shown };
+      if (value && asPut?.obstacle) return unwritten('left', asPut.obstacle);
+      if (value && asPut?.show) secret = { ...secret, data: value.reveal() };
+      if (state === 'same') return outcome('same');
+      if (obstacle !== undefined) return unwritten(state === 'gone' ? 'skipped' : 'left', obstacle);
+      // A preview of `kv restore` also serves readers who only want to compare.
+      const onlyCompares = asPut !== undefined && !job.selection.write && state !== 'hidden';
+      if (refusal !== undefined && !onlyCompares) return unwritten('skipped', refusal);
+      if (value === undefined) return outcome('absent');
+      if (plan.isRotated && asPut === undefined)
+        return unwritten('left', 'it is rotated, so its old value may no longer work; use --as');
+      if (!job.selection.write) return outcome('planned', NOW[state]);
+      const { version, warnings } = await value.write({ retainsAll: asPut === undefined });
       const details = [NOW[state], version > 0 && `now version ${version}`];
-      return outcome(job.done, details.filter(Boolean).join('; '));
+      return {
+        ...outcome('restored', details.filter(Boolean).join('; ')),
+        secret: { ...secret, written: version, warnings },
+      };
     });
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
     const { code, message } = error;
     if (code.startsWith('kv.') || hasCode(error, 'auth.permission-denied', 'barrier.tampered'))
-      return outcome('skipped', message);
+      return unwritten('skipped', message);
     throw error;
   }
 }
 
-function isFolder(name: string): boolean {
+export function isFolder(name: string): boolean {
   return name === '' || name.endsWith('/');
 }

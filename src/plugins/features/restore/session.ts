@@ -21,10 +21,11 @@ import {
 /** The limits of one step, which bound its response and its audit record. */
 const STEP_MS = 2_000;
 const STEP_PIECES_MAX = 8;
+/** A step ends once it has this much of secrets' values. */
+const STEP_DATA_BYTES = 1 << 20;
 
 interface Progress {
-  readonly items: readonly Outcome[];
-  readonly unchanged: number;
+  readonly outcomes: readonly Outcome[];
   readonly isDone: boolean;
 }
 
@@ -121,13 +122,11 @@ export class Session implements AsyncDisposable {
   async #advance(steps: Steps): Promise<Progress> {
     const outcomes: Outcome[] = [];
     const endMs = this.#clock.monotonicMs() + STEP_MS;
+    const dataBytes = () => outcomes.reduce((sum, one) => sum + (one.secret?.data?.length ?? 0), 0);
+    const hasRoom = () => this.#clock.monotonicMs() < endMs && dataBytes() < STEP_DATA_BYTES;
     let isDone = false;
     try {
-      for (
-        let left = STEP_PIECES_MAX;
-        left > 0 && !isDone && this.#clock.monotonicMs() < endMs;
-        left--
-      ) {
+      for (let left = STEP_PIECES_MAX; left > 0 && !isDone && hasRoom(); left--) {
         if (this.#failure !== undefined) throw this.#failure.error;
         const next = await steps.next();
         if (next.done) isDone = true;
@@ -142,8 +141,7 @@ export class Session implements AsyncDisposable {
     const isHonest = ({ result }: Outcome) =>
       result !== (this.job?.selection.write ? 'planned' : 'restored');
     invariant(outcomes.every(isHonest), 'A preview restores nothing, and a restore plans nothing');
-    const items = outcomes.filter(({ result }) => result !== 'same');
-    return { items, unchanged: outcomes.length - items.length, isDone };
+    return { outcomes, isDone };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

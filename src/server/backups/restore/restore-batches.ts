@@ -12,22 +12,15 @@ const WRITE_OVERHEAD_BYTES = 32;
  * Splits restored records into transactions. Their records together are no larger than a batch, and a larger record is
  * alone. A secret near the largest size fits into an entry by itself, but perhaps not next to others.
  */
-export function batchesOf<One extends KeyWrite>(records: AsyncIterable<One>) {
-  const bytesOf = (record: KeyWrite) =>
-    record.key.length + (record.kind === 'put' ? record.value.length : 0) + WRITE_OVERHEAD_BYTES;
-  return batchesBySize(records, bytesOf);
-}
-
-export async function* batchesBySize<One>(
+export async function* batchesOf<One extends KeyWrite>(
   records: AsyncIterable<One>,
-  bytesOf: (record: One) => number,
-  countMax = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<readonly One[]> {
   let batch: One[] = [];
   let bytes = 0;
   for await (const record of records) {
-    const more = bytesOf(record);
-    if (batch.length > 0 && (bytes + more > BATCH_BYTES_MAX || batch.length >= countMax)) {
+    const more =
+      record.key.length + (record.kind === 'put' ? record.value.length : 0) + WRITE_OVERHEAD_BYTES;
+    if (batch.length > 0 && bytes + more > BATCH_BYTES_MAX) {
       yield batch;
       batch = [];
       bytes = 0;

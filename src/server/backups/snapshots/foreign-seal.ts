@@ -28,12 +28,11 @@ interface Opening {
 
 interface SealedSnapshot {
   readonly clusterId: string;
-  /** Absent if a client of an earlier release sends single records. */
-  readonly header: SnapshotHeader | undefined;
+  readonly header: SnapshotHeader;
   readonly read: (name: string) => Uint8Array | undefined;
 }
 
-export interface SnapshotKeys extends Disposable {
+interface SnapshotKeys extends Disposable {
   readonly barrier: Barrier;
 }
 
@@ -115,7 +114,7 @@ export class ForeignSeals {
     using _key = other?.key;
     const { root: held, barrier: present } = this.#unsealed();
     const root = other ?? held;
-    if (header !== undefined) checkSnapshotMac(root.key, header);
+    checkSnapshotMac(root.key, header);
     const barrier = this.#keyring.openSnapshotBarrier({ root, clusterId, blob }, sealWrapKey, read);
     try {
       const warnings = isOfHeldRoot

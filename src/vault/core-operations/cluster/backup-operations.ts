@@ -1,89 +1,9 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import { revision } from '../../plugin/messages/common-fields.ts';
 import { type MessageOf, message, type ResponseFields } from '../../plugin/messages/message.ts';
-import type { ProcedureContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import type { ReplacedControls } from './replaced-operations.ts';
-
-/** Maximum number of records in one request. The size of the message limits their bytes. */
-const RECORDS_MAX = 16_384;
-const RECORD_BYTES_MAX = 2 * 1024 * 1024;
-
-const sealRecord = message('ClusterSealRecord', {
-  name: {
-    type: 'string',
-    max: 256,
-    about: '"keyring", or one of "seal/", "format/" or "namespace-keys/"',
-  },
-  value: { type: 'bytes', about: 'The record, as it is in the snapshot' },
-});
-
-const record = message('ClusterStoredRecord', {
-  key: { type: 'bytes', max: 16_384, about: 'The encrypted key in the snapshot' },
-  value: { type: 'bytes', max: RECORD_BYTES_MAX, about: 'The encrypted value in the snapshot' },
-});
-
-const range = message('ClusterKeyRange', {
-  start: { type: 'bytes', about: 'The first key' },
-  end: { type: 'bytes', about: 'The first key after the range' },
-});
-
-const secret = message('ClusterRestoredSecret', {
-  path: {
-    type: 'string',
-    sensitive: true,
-    about: 'Below the mount; "*" stands for a name that the caller may not list',
-  },
-  version: { type: 'uint32', about: 'The version in the snapshot' },
-  createdAtMs: { type: 'uint64', about: 'When it was written' },
-  state: {
-    type: 'string',
-    about:
-      'The current state: same, changed, deleted, missing, damaged or destroyed; gone: not in the snapshot either; hidden: the caller may not know',
-  },
-  written: { type: 'uint32', about: 'The new version; 0: none was written' },
-  reason: { type: 'string', about: 'Why none was written' },
-  data: { type: 'bytes', optional: true, sensitive: true, about: 'The data, if it was requested' },
-  warnings: { type: { list: 'string' }, about: 'Warnings of the write' },
-});
-
-const restoreSecretsRequest = {
-  clusterId: { type: 'string', max: 128, about: 'Id of the cluster that took the snapshot' },
-  foreign: { type: 'bool', about: 'Accept a snapshot of a cluster that the leader can unseal' },
-  seal: {
-    type: { list: { message: sealRecord } },
-    max: 64,
-    sensitive: true,
-    about: 'The seal records of the snapshot',
-  },
-  shares: { type: { list: 'string' }, sensitive: true, about: 'Shares of a former shamir slot' },
-  namespace: { type: 'string', about: 'Namespace of the secrets; empty: the root' },
-  mount: { type: 'string', about: 'The mount' },
-  path: { type: 'string', sensitive: true, about: 'A secret, or a folder with a final "/"' },
-  version: { type: 'uint32', about: 'The version; 0: the one that was current' },
-  step: { type: 'string', max: 16, about: 'The `next` of the previous response; empty at first' },
-  records: {
-    type: { list: { message: record } },
-    max: RECORDS_MAX,
-    sensitive: true,
-    about: 'The records that the previous response requested',
-  },
-  write: { type: 'bool', about: 'Write the secrets; otherwise only say what would change' },
-  show: { type: 'bool', about: 'Return the data of the secrets' },
-  reviveDestroyed: { type: 'bool', about: 'Also restore what was destroyed since the snapshot' },
-  takenAtMs: {
-    type: 'uint64',
-    about: 'When the snapshot was taken; secrets that were deleted by then stay deleted',
-  },
-} as const satisfies MessageSpec;
-
-const restoreSecretsResponse = {
-  revision,
-  next: { type: 'string', about: 'The next step; empty after the last' },
-  wanted: { type: { list: { message: range } }, about: 'Ranges of the snapshot, in this order' },
-  secrets: { type: { list: { message: secret } }, about: 'The secrets, in the order of `records`' },
-} as const satisfies MessageSpec;
 
 const past = message('ClusterPastBackup', {
   result: {
@@ -158,27 +78,18 @@ const makeBackupResponse = {
 } as const satisfies MessageSpec;
 
 export type BackupsResponse = ResponseFields<typeof backupsResponse>;
-export type RestoreSecretsRequest = MessageOf<typeof restoreSecretsRequest>;
-export type RestoreSecretsResponse = ResponseFields<typeof restoreSecretsResponse>;
 
 /** The functions behind the backup operations. */
 export interface BackupControls {
   readonly replaced?: ReplacedControls;
   status(request: MessageOf<typeof backupsRequest>): Promise<BackupsResponse>;
   make(): Promise<ResponseFields<typeof makeBackupResponse>>;
-  restoreSecrets(
-    context: ProcedureContext,
-    request: RestoreSecretsRequest,
-  ): Promise<RestoreSecretsResponse>;
 }
 
 export const noBackups: BackupControls = {
   status: () => Promise.resolve({}),
   make() {
     throw new StrongroomError('request.unknown-operation', 'This node cannot create backups');
-  },
-  restoreSecrets() {
-    throw new StrongroomError('request.unknown-operation', 'Cannot read snapshots here');
   },
 };
 
@@ -203,24 +114,6 @@ export function backupOperations(controls: BackupControls): readonly Operation[]
       request: {},
       response: makeBackupResponse,
       run: { kind: 'node', at: 'leader', handle: () => controls.make() },
-    }),
-    /**
-     * The client has the snapshot, and each response says which records to send next. Everyone who may restore
-     * snapshots may call this, but each secret is written with the caller's own rights.
-     */
-    defineOperation({
-      name: 'cluster.restoreSecrets',
-      summary:
-        'Restores single secrets from a snapshot that the client has: each response says which records to read, and the next request contains them',
-      pathTemplate: 'sys/storage/raft/snapshot',
-      capability: 'update',
-      rootNamespaceOnly: true,
-      request: restoreSecretsRequest,
-      response: restoreSecretsResponse,
-      run: {
-        kind: 'procedure',
-        handle: (context, request) => controls.restoreSecrets(context, request),
-      },
     }),
   ];
 }

@@ -1,4 +1,3 @@
-import type { Payload } from '../../../lib/index.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { WriteContext } from '../operations/contexts.ts';
 import type { SecretRef } from '../operations/secret-guard.ts';
@@ -68,9 +67,12 @@ export interface SecretPlan {
   readonly value?: {
     /** Returns the data for the caller, and records that. @throws StrongroomError `auth.permission-denied` */
     reveal(): Uint8Array;
-    /** The fields of a plain put that would write it. */
-    readonly put: Payload;
-    /** Writes it in the context's transaction, and erases no version. @returns the new version, or 0. */
-    write(): Promise<number>;
+    /**
+     * Writes it in the context's transaction. With `retainsAll`, no version is erased.
+     * @returns the new version, or 0.
+     */
+    write(options: {
+      readonly retainsAll: boolean;
+    }): Promise<{ readonly version: number; readonly warnings: readonly string[] }>;
   };
 }

@@ -4,7 +4,7 @@ import { utf8Bytes } from '../../../../src/lib/index.ts';
 import { plugins } from '../../../../src/server/plugins.ts';
 import { mountedKind, setClusterHold } from '../../../../src/vault/index.ts';
 import { changeStored } from '../../../harness/change-stored.ts';
-import { restoreItem } from '../../../harness/restore-item.ts';
+import { restoreItem, restoreKvSecrets } from '../../../harness/restore-item.ts';
 import { json, parsed, startVault, type VaultFixture } from '../../../harness/vault.ts';
 import { approvalFor } from '../../engines/kv/environments/shop.ts';
 
@@ -109,24 +109,73 @@ test('a KV mount goes back, but keeps newer versions, rotated values and destruc
 
 test('kv restore skips what needs approval, confirms no guess, and hides denied names', async () => {
   for (const path of ['db', 'approved', 'blind', 'hr/pay']) await put(path, 'old');
-  const records = await v.backups.records(v.backups.take());
+  backup = v.backups.take();
   for (const path of ['db', 'approved']) await put(path, 'new');
   const caller = await operator(
     rule('secret/data/approved', ALL, approvalFor('update')),
     rule('secret/data/blind', 'update'),
     rule('secret/+/hr/*', 'deny'),
   );
-  const { secrets } = await v.call(
-    'cluster.restoreSecrets',
-    { mount: 'secret', step: 'data', records, write: true },
-    caller,
-  );
+  const { secrets } = await restoreKvSecrets(v, backup, { mount: 'secret' }, caller);
   expect(secrets.toSorted((a, b) => (a.path < b.path ? -1 : 1))).toEqual([
     { path: '*', state: 'hidden', reason: 'permission denied' },
     expect.objectContaining({ path: 'approved', reason: expect.stringContaining('approval') }),
     expect.objectContaining({ path: 'blind', state: 'hidden', written: 2 }),
     expect.objectContaining({ path: 'db', state: 'changed', written: 3 }),
   ]);
+});
+
+test('the right to kv restore opens no other restore, and the other way round', async () => {
+  await put('db', 'old');
+  backup = v.backups.take();
+  const ofKv = await operator(rule('sys/restore/*', 'deny'));
+  const ofItems = await operator(rule('sys/storage/raft/snapshot', 'deny'));
+  const db = { mount: 'secret', path: 'db' };
+  expect((await restoreKvSecrets(v, backup, db, ofKv)).secrets).toMatchObject([{ state: 'same' }]);
+  await expect(restore('secret', 'secret/db', {}, ofKv)).rejects.toMatchObject(denied);
+  await expect(restoreKvSecrets(v, backup, db, ofItems)).rejects.toMatchObject(denied);
+
+  // Otherwise a caller without `sudo` could restore a mount from another cluster's file.
+  const ofBoth = await operator();
+  expect(await v.codeOf('restore.open', { foreign: true }, ofBoth)).toBe(denied.code);
+  const { session } = await v.call('restore.kvOpen', { foreign: true }, ofBoth);
+  const selection = { session, kind: 'mount', from: 'secret' };
+  expect(await v.codeOf('restore.begin', selection, ofBoth)).toBe('restore.interrupted');
+});
+
+test('kv restore replaces a rotated value and obeys max_versions, as kv put does', async () => {
+  await v.call('kv.putConfig', { mount: 'secret', maxVersions: 1 });
+  await put('db', 'old');
+  backup = v.backups.take();
+  await put('db', 'new');
+  const db = { mount: 'secret', path: 'db' };
+  await v.call('kv.putRotation', { ...db, rotationPeriodMs: 86_400_000 });
+  expect(await restore('secret', 'secret/db')).toEqual(['skipped secret/db']);
+  expect((await restoreKvSecrets(v, backup, db)).secrets).toMatchObject([{ written: 3 }]);
+  expect(await get('db')).toBe('old');
+  expect((await v.call('kv.getMetadata', db)).versions).toHaveLength(1);
+});
+
+test('kv restore shows the values of a folder that no single response could hold', async () => {
+  const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
+  for (const name of names) await put(name, name.repeat(600_000));
+  backup = v.backups.take();
+  const call = vi.spyOn(v, 'call');
+  const wanted = { mount: 'secret', write: false, show: true };
+  const { secrets } = await restoreKvSecrets(v, backup, wanted);
+  expect(secrets.filter(({ data }) => data !== undefined)).toHaveLength(names.length);
+  expect(call.mock.calls.filter(([name]) => name === 'restore.kvStep').length).toBeGreaterThan(3);
+});
+
+test('an earlier version of a secret comes back, and only KV 2 secrets have one', async () => {
+  for (const value of ['first', 'second']) await put('db', value);
+  await v.call('namespace.mount', { path: 'plain', type: 'kv1' });
+  backup = v.backups.take();
+  expect(await restore('secret', 'secret/db', { version: 1 })).toEqual(['restored secret/db']);
+  expect(await get('db')).toBe('first');
+  await expect(restore('secret', 'secret/db', { version: 9 })).rejects.toThrow('Cannot find');
+  await expect(restore('secret', 'plain/db', { version: 1 })).rejects.toThrow('no versions');
+  await expect(restore('mount', 'secret', { version: 1 })).rejects.toThrow('only a secret');
 });
 
 test('a deleted mount comes back with its newer keys, and a purged one with those of the backup', async () => {

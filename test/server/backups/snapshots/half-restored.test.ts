@@ -10,12 +10,7 @@ import {
   RESTORED_RECORD,
   RESTORING_RECORD,
 } from '../../../../src/server/cluster/records/system-records.ts';
-import {
-  checkedSnapshot,
-  describeSnapshot,
-  findBackup,
-  searchSnapshot,
-} from '../../../../src/server/index.ts';
+import { checkedSnapshot, describeSnapshot, findBackup } from '../../../../src/server/index.ts';
 import { CLUSTER_ID } from '../../../harness/seal.ts';
 import { backedUpState } from '../fixture.ts';
 
@@ -46,7 +41,6 @@ it('half of a restore is refused and skipped, although an earlier release has ve
 
   const file = () => depot.read(name, signal);
   await expect(describeSnapshot(file())).rejects.toThrow(REFUSAL);
-  await expect(searchSnapshot(file())).rejects.toThrow(REFUSAL);
   await expect(depot.write('copy', checkedSnapshot(file()), signal)).rejects.toThrow(REFUSAL);
   expect(await prove({ ...good, name }, signal)).toEqual({
     kind: 'damaged',

@@ -13,7 +13,7 @@ import {
 } from '../../../../vault/index.ts';
 import type { RotationOrder } from '../../../account-rotation/index.ts';
 import type { PrepareUse } from '../../first-use.ts';
-import { mayPurgeDamaged, purgeSecret } from '../damaged-secret.ts';
+import { mayPurgeDamaged, PURGED, purgeSecret } from '../damaged-secret.ts';
 import { withPresentLinks } from '../links/write-linked.ts';
 import { isDeleted, kinds, Secret, storedConfig, versionOf } from '../secret.ts';
 import {
@@ -34,21 +34,17 @@ type Present = SecretRecord | typeof DAMAGED | undefined;
 export function restoredSecrets(order: RotationOrder, prepareUse: PrepareUse): RestoredSecrets {
   return {
     kind: kinds.metadata,
-    plan: (c, source, path) =>
-      planSecretRestore(c, source, path, async (hasLinks) => {
-        if (hasLinks) await prepareUse('links', c.signal);
-        if (mayPurgeDamaged(c, path)) await purgeSecret(order, c, path);
-      }),
+    plan: (c, source, path) => planSecretRestore({ order, prepareUse }, c, source, path),
     copy: copiedRecord,
   };
 }
 
 /** See `RestoredSecrets.plan`. */
-export function planSecretRestore(
+function planSecretRestore(
+  { order, prepareUse }: { readonly order: RotationOrder; readonly prepareUse: PrepareUse },
   c: SecretContext,
   source: BackedUpSecret,
   path: string,
-  beforeWrite?: (hasLinks: boolean) => Promise<void>,
 ): SecretPlan {
   const { secrets, mount, storage } = c;
   const target = { mount, path };
@@ -82,7 +78,6 @@ export function planSecretRestore(
   const cas = record?.currentVersion ?? 0;
   // A version comes back with its own links only if their sources allow them now.
   const fields = { data: content.data, links: Object.fromEntries(content.links) };
-  const hasLinks = record?.versions.at(-1)?.writtenAs !== undefined;
   const reveals = !isReader && (source.isBeside || original.becomesReadable(stored, cas + 1));
   const needsCas = record?.casRequired === true || storedConfig(storage, mount).casRequired;
   const puts = [{ ...fields, cas }, ...(needsCas ? [] : [fields])];
@@ -93,26 +88,24 @@ export function planSecretRestore(
       : (writeRefusal(secrets, target, present === undefined, puts) ?? content.refusal?.message),
     isRotated: storage.has(mount.area(kinds.rotation), pathSegments(path, 'path')),
     value: {
-      put: {
-        ...fields,
-        ...(hasLinks && { replaceLinks: true }),
-        ...(present !== DAMAGED && { cas }),
-      },
       reveal() {
         original.read(stored);
         return old.data;
       },
-      async write() {
+      async write({ retainsAll }) {
         if (source.isBeside) original.read(stored);
-        await beforeWrite?.(content.links.size > 0);
-        return writeSecret(c, path, { content, cas, retainsAll: true }).version.version;
+        if (content.links.size > 0) await prepareUse('links', c.signal);
+        const purges = mayPurgeDamaged(c, path);
+        if (purges) await purgeSecret(order, c, path);
+        const { version, warnings = [] } = writeSecret(c, path, { content, cas, retainsAll });
+        return { version: version.version, warnings: purges ? [PURGED] : warnings };
       },
     },
   };
 }
 
 /** Reads the wanted version of a secret from a backup. */
-export function backedUp(source: Pick<BackedUpSecret, 'path' | 'read' | 'version' | 'takenAtMs'>) {
+function backedUp(source: BackedUpSecret) {
   const segments = pathSegments(source.path, 'path');
   const bytes = source.read(kinds.metadata, segments);
   const history = bytes && decodeSecret(bytes);

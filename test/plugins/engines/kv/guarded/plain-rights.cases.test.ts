@@ -7,7 +7,7 @@ import type { Payload } from '../../../../../src/lib/index.ts';
 import { kv1Engine } from '../../../../../src/plugins/engines/index.ts';
 import type { FieldSpec, MessageSpec, OperationFace } from '../../../../../src/vault/index.ts';
 import { cases } from '../../../../harness/all-cases.ts';
-import { restoreItem } from '../../../../harness/restore-item.ts';
+import { restoreItem, restoreKvSecrets } from '../../../../harness/restore-item.ts';
 import { startVault, type TellingRecord, type VaultFixture } from '../../../../harness/vault.ts';
 import { temporaryFolder } from '../../../audit-sinks/chain-fixture.ts';
 import { auditTrail } from './audit-trail.ts';
@@ -28,7 +28,7 @@ const NEVER_SUCCEEDS = ['kv.takeBackRotation'];
 const LOCATION = /^(paths?|from|to|below|secret|secretName)$/;
 
 /** They read a backup from the time before each secret's last version. */
-const RESTORES = ['cluster.restoreSecrets', 'restore.begin'];
+const RESTORES = ['restore.kvBegin', 'restore.begin'];
 
 interface Trial {
   readonly backup: Uint8Array;
@@ -56,7 +56,7 @@ beforeAll(async () => {
   operations = [...v.vault.operations.values()].filter(
     ({ name, request, response }) =>
       !PLAIN.test(name) &&
-      name !== 'restore.step' &&
+      !['restore.step', 'restore.kvStep'].includes(name) &&
       (isOfKv(name) || namesSecrets(request) || namesSecrets(response)),
   );
 });
@@ -139,7 +139,7 @@ async function tryOperation(trial: Trial, operation: OperationFace): Promise<rea
   );
   const written = new Map([...after].filter(([whole]) => changed.includes(whole)));
   // `kv restore` names each secret that it has written.
-  const sent = marksIn([request, name === 'cluster.restoreSecrets' && changed]);
+  const sent = marksIn([request, name === 'restore.kvBegin' && changed]);
   const learned = [...marksIn(shown), ...(await caller.learn(written))].filter(
     (mark) => !sent.includes(mark),
   );
@@ -174,14 +174,11 @@ async function tryOperation(trial: Trial, operation: OperationFace): Promise<rea
 /** Sends a request. For a restore, that takes a backup, and may take several steps. */
 async function send({ caller, backup }: Trial, name: string, request: Payload, options: object) {
   if (!RESTORES.includes(name)) return await caller.send(name, request, options);
-  if (name === 'cluster.restoreSecrets')
-    return await caller.send(
-      name,
-      { ...request, records: await v.backups.records(backup) },
-      options,
-    );
   return await outcomeOf(() =>
-    restoreItem(v, backup, request, { ...options, token: caller.token }),
+    (name === 'restore.begin' ? restoreItem : restoreKvSecrets)(v, backup, request, {
+      ...options,
+      token: caller.token,
+    }),
   );
 }
 

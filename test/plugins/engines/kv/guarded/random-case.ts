@@ -130,20 +130,18 @@ export class RandomCase {
 
   restoreRequest(operation: string): Payload {
     const write = this.chance(0.7);
-    if (operation === 'cluster.restoreSecrets') {
-      const step = this.#pick(['history', 'data', 'data', 'data']);
-      const version = this.#pick([0, 0, 1]);
-      return {
-        ...split(this.subject('two', {}).from),
-        step,
-        version,
-        write,
-        show: this.chance(0.3),
-      };
-    }
+    const version = this.#pick([0, 0, 1]);
+    if (operation === 'restore.kvBegin')
+      return { ...split(this.subject('two', {}).from), version, write, show: this.chance(0.3) };
     const { from, to } = this.subject('', {});
     if (this.chance(0.15)) return { kind: 'mount', from: split(from).mount, write };
-    return { kind: 'secret', from, to: this.#pick(['', to]), write };
+    return {
+      kind: 'secret',
+      from,
+      to: this.#pick(['', to]),
+      write,
+      version: from.startsWith('one/') ? 0 : version,
+    };
   }
 
   #secret(whole: string): PlannedSecret {
