@@ -1,16 +1,34 @@
 import { StrongroomError } from '../../lib/index.ts';
 import { revision } from '../plugin/messages/common-fields.ts';
 import { message } from '../plugin/messages/message.ts';
-import { defineOperation } from '../plugin/operations/define-operation.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import type { Consent, Consents } from './consents.ts';
 
 const PATH = 'sys/consent/{id}';
 const idField = { type: 'string', max: 64, about: 'The id of the consent' } as const;
-const shareField = { type: 'string', max: 256, sensitive: true, about: 'A key share' } as const;
+export const shareField = {
+  type: 'string',
+  max: 256,
+  sensitive: true,
+  about: 'A key share',
+} as const;
+/** What every kind of consent shows. `progressOf` has the values. */
+export const consentFields = {
+  id: idField,
+  requester: { type: 'string', sensitive: true, about: 'The display name of the token' },
+  accessor: { type: 'string', sensitive: true, about: 'The accessor of the token' },
+  expiresAtMs: { type: 'uint64', about: 'When the request and the consent expire' },
+  isGranted: { type: 'bool', about: 'Whether the custodians have consented' },
+  sharesNeeded: {
+    type: 'uint32',
+    about: 'Number of required shares; 0: not known before the first one',
+  },
+  sharesGiven: { type: 'uint32', about: 'Number of shares entered' },
+} as const;
 const response = message('ConsentState', {
   revision,
-  id: idField,
+  ...consentFields,
   clusterId: { type: 'string', about: 'The cluster' },
   operation: {
     type: 'string',
@@ -20,13 +38,7 @@ const response = message('ConsentState', {
   grant: { type: 'string', sensitive: true, about: 'Who gets or loses what, in words' },
   lifetime: { type: 'string', sensitive: true, about: 'For how long at most, in words' },
   facts: { type: 'map', sensitive: true, about: 'Everything that the consent is limited to' },
-  requester: { type: 'string', sensitive: true, about: 'The display name of the token' },
-  accessor: { type: 'string', sensitive: true, about: 'The accessor of the token' },
-  expiresAtMs: { type: 'uint64', about: 'When the request and the consent expire' },
-  isGranted: { type: 'bool', about: 'Whether the custodians have consented' },
   shareSet: { type: 'string', about: 'The set of shares that counts' },
-  sharesNeeded: { type: 'uint32', about: 'Number of required shares' },
-  sharesGiven: { type: 'uint32', about: 'Number of shares entered' },
   given: { type: { list: 'uint32' }, about: 'The numbers of those shares' },
 });
 
@@ -34,27 +46,16 @@ const response = message('ConsentState', {
 export function consentPlugin(consents: Consents): Plugin {
   const shown = (consent: Consent | undefined) => {
     if (consent === undefined) throw noConsent();
-    const { id, requester, accessor, expiresAtMs, isGranted, given = [] } = consent;
-    const { operation = 'export', consequence = '', facts = {}, shareSet = '' } = consent;
-    const progress = {
-      shareSet,
-      given,
-      sharesNeeded: consent.threshold ?? 0,
-      sharesGiven: given.length,
-    };
-    const action = { clusterId: consents.clusterId, operation, consequence, facts };
+    const {
+      operation = 'export',
+      consequence = '',
+      facts = {},
+      shareSet = '',
+      given = [],
+    } = consent;
     const { grant = '', lifetime = '' } = consent.terms ?? {};
-    return {
-      id,
-      ...action,
-      grant,
-      lifetime,
-      requester,
-      accessor,
-      expiresAtMs,
-      isGranted,
-      ...progress,
-    };
+    const action = { clusterId: consents.clusterId, operation, consequence, facts };
+    return { ...progressOf(consent), ...action, grant, lifetime, shareSet, given };
   };
   return {
     kind: 'system',
@@ -127,23 +128,34 @@ export function consentPlugin(consents: Consents): Plugin {
           },
         },
       }),
-      defineOperation({
-        name: 'consent.withdraw',
-        summary: 'Ends a consent, or the request for one; any token that knows its id may',
-        pathTemplate: `${PATH}/withdraw`,
-        capability: 'none',
-        request: { id: idField },
-        response: { revision },
-        run: {
-          kind: 'write',
-          handle({ storage }, { id }) {
-            consents.withdraw(storage, id);
-            return {};
-          },
-        },
-      }),
+      withdrawOperation(consents, 'consent.withdraw', PATH),
     ],
   };
+}
+
+export function progressOf(consent: Consent) {
+  const { id, requester, accessor, expiresAtMs, isGranted, threshold = 0, given = [] } = consent;
+  const shares = { sharesNeeded: threshold, sharesGiven: given.length };
+  return { id, requester, accessor, expiresAtMs, isGranted, ...shares };
+}
+
+/** Ends a consent of any kind. @param path that of the consent, with `{id}`. */
+export function withdrawOperation(consents: Consents, name: string, path: string): Operation {
+  return defineOperation({
+    name,
+    summary: 'Ends a consent, or the request for one; any token that knows its id may',
+    pathTemplate: `${path}/withdraw`,
+    capability: 'none',
+    request: { id: idField },
+    response: { revision },
+    run: {
+      kind: 'write',
+      handle({ storage }, { id }) {
+        consents.withdraw(storage, id);
+        return {};
+      },
+    },
+  });
 }
 
 function noConsent(): StrongroomError {

@@ -60,8 +60,8 @@ async function consent(cli: Cli, ...ids: string[]): Promise<void> {
 
 async function requestOf(cli: Cli, id: string) {
   const general = await cli.call('consent.get', { id }).catch((error: unknown) => {
-    // An earlier release has consents only for exports. Scripts rely on that one's error for an unknown id.
-    if (hasCode(error, 'request.unknown-operation', 'seal.no-consent')) return undefined;
+    // Scripts rely on the error that `export.getConsent` has for an unknown id.
+    if (hasCode(error, 'seal.no-consent')) return undefined;
     throw error;
   });
   const action = general?.operation === 'export' ? undefined : general;
@@ -74,7 +74,7 @@ async function requestOf(cli: Cli, id: string) {
 }
 
 /** @param share undefined to consent with the HSM. */
-async function agree(cli: Cli, { id, isExport, shareSet }: Request, share: string | undefined) {
+async function agree(cli: Cli, { id, isExport }: Request, share: string | undefined) {
   const now =
     isExport || share === undefined
       ? await cli.call('export.agree', {
@@ -84,11 +84,11 @@ async function agree(cli: Cli, { id, isExport, shareSet }: Request, share: strin
       : await cli.call('consent.agree', { id, share });
   const line = now.isGranted
     ? `The custodians have consented. The requester can now run the ${isExport ? 'export' : 'command'} again.`
-    : `${now.sharesGiven} of ${now.sharesNeeded} shares entered. The next custodian runs the same command${shareSet === undefined ? ' within 15 minutes' : ''}.`;
+    : `${now.sharesGiven} of ${now.sharesNeeded} shares entered. The next custodian runs the same command.`;
   return { id, now, line };
 }
 
-/** A token is tried first, because it needs no passphrase, and earlier releases accept nothing else. */
+/** A token is tried first, because it needs no passphrase. */
 async function withdraw(cli: Cli, ids: readonly string[]): Promise<void> {
   let share: string | undefined;
   const withShare = async (id: string, error: unknown) => {

@@ -1,5 +1,11 @@
 import { invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import {
+  consentFields,
+  progressOf,
+  shareField,
+  withdrawOperation,
+} from '../../../vault/consents/index.ts';
+import {
   type Consent,
   defineOperation,
   type MessageOf,
@@ -24,7 +30,7 @@ export interface ExportConsent extends Consent, MessageOf<typeof destinationFiel
   readonly folder: string;
 }
 
-export const consentField = { type: 'string', max: 64, about: 'The id of the consent' } as const;
+export const consentField = consentFields.id;
 export const destinationFields = {
   to: { type: 'string', max: 16, about: '"archive", "vault" or "cluster"' },
   recipient: {
@@ -40,19 +46,13 @@ export const destinationFields = {
 } as const;
 const response = message('ExportConsent', {
   revision,
-  id: consentField,
-  requester: { type: 'string', sensitive: true, about: 'The display name of the token' },
-  accessor: { type: 'string', sensitive: true, about: 'The accessor of the token' },
+  ...consentFields,
   ...scopeFields,
   ...destinationFields,
-  expiresAtMs: { type: 'uint64', about: 'When the request and the consent expire' },
-  isGranted: { type: 'bool', about: 'Whether the custodians have consented' },
-  sharesNeeded: { type: 'uint32', about: 'Number of required shares, once one was entered' },
-  sharesGiven: { type: 'uint32', about: 'Number of shares entered' },
 });
 const agreeRequest = {
   id: consentField,
-  share: { type: 'string', max: 256, sensitive: true, about: 'A key share' },
+  share: shareField,
   challenge: { type: 'bytes', max: 256, about: 'Instead: the challenge of recovery.begin' },
   proof: { type: 'bytes', max: 256, sensitive: true, about: "The root key's answer to it" },
 } as const;
@@ -120,21 +120,7 @@ export function consentOperations({ core, controls }: ExportDeps): readonly Oper
         },
       },
     }),
-    defineOperation({
-      ...named,
-      name: 'export.withdrawConsent',
-      summary: 'Ends a consent, or the request for one; any token that knows its id may',
-      capability: 'none',
-      pathTemplate: `${PATH}/{id}/withdraw`,
-      response: { revision },
-      run: {
-        kind: 'write',
-        handle({ storage }, { id }) {
-          core.consents.withdraw(storage, id);
-          return {};
-        },
-      },
-    }),
+    withdrawOperation(core.consents, 'export.withdrawConsent', named.pathTemplate),
   ];
 }
 
@@ -178,9 +164,6 @@ function requireDestination({ to, recipient, newAddress }: MessageOf<typeof dest
 
 function shown(found: Consent | undefined) {
   const consent = ofExport(found);
-  const { id, requester, accessor, expiresAtMs, isGranted, threshold = 0, given = [] } = consent;
   const { namespace, mount, folder, to, recipient, newAddress } = consent;
-  const subject = { namespace, mount, folder, to, recipient, newAddress };
-  const progress = { isGranted, sharesNeeded: threshold, sharesGiven: given.length };
-  return { id, requester, accessor, ...subject, expiresAtMs, ...progress };
+  return { ...progressOf(consent), namespace, mount, folder, to, recipient, newAddress };
 }

@@ -1,0 +1,1 @@
+export { consentFields, progressOf, shareField, withdrawOperation } from './consent-plugin.ts';
