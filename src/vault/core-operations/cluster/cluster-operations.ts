@@ -81,7 +81,6 @@ export function clusterPlugin(cluster: ClusterControls, backups: BackupControls)
       'resetLogger',
       'unlockName',
       'makeBackup',
-      'restoreSecrets',
       'carryForward',
       'checkPasswords',
     ],
