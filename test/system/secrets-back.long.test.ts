@@ -97,6 +97,9 @@ describe('secrets that are restored from a snapshot', () => {
     expect(await get('app/db')).toBe('first');
     const values = await restore(['secret/app/db', '--show-values']);
     expect(values.secrets).toMatchObject([{ data: '{"value":"db"}' }]);
+    const ofVersion = ['restore', 'secret', 'secret/app/db', '--from', snapshot, '--version'];
+    expect((await strongroom([...ofVersion, '1'])).out).toContain('1 unchanged');
+    expect((await strongroom([...ofVersion, '2'])).out).toContain('1 planned');
   });
 
   test('come back as a whole folder, but destroyed ones only on request', async () => {

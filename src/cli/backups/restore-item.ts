@@ -62,6 +62,7 @@ export function restoreFromSource(cli: Cli, source: Source, item: Item) {
 export async function restoreItem(cli: Cli, item: Item, source: Source): Promise<number> {
   const { io, options } = cli;
   const shares = await readShares(io, options.list('shares-from'));
+  const version = options.number('version') ?? 0;
   const opening = { foreign: options.flag('foreign'), shares };
   return await inItemSession(cli, source, opening, async (backup, begin) => {
     cli.warn(backup);
@@ -74,7 +75,7 @@ export async function restoreItem(cli: Cli, item: Item, source: Source): Promise
       reviveRevoked: options.flag('revive-revoked'),
       reviveDestroyed: options.flag('revive-destroyed'),
       sameServer: options.flag('same-server'),
-      version: options.number('version'),
+      ...(version !== 0 && { kind: 'version', version }),
     });
     return await new Report(cli, backup.takenAtMs).follow(steps);
   });

@@ -23,7 +23,12 @@ const { Root } = protobuf as unknown as {
 const former = Root.fromDescriptor(FileDescriptorSet.decode(written))
   .resolveAll()
   .lookup('strongroom.v1') as protobuf.Namespace;
-const types = former.nestedArray.filter((one) => one instanceof protobuf.Type);
+/** The messages of an operation that was removed. */
+const REMOVED =
+  /^Cluster(?:RestoreSecrets(?:Request|Response)|RestoredSecret|SealRecord|StoredRecord|KeyRange)$/;
+const types = former.nestedArray
+  .filter((one) => one instanceof protobuf.Type)
+  .filter(({ name }) => !REMOVED.test(name));
 const present = api.v1 as unknown as Readonly<Record<string, MessageType<Shape>>>;
 
 test.each(types.map((type) => [type.name, type] as const))(

@@ -39,7 +39,7 @@ const wantedSecrets = {
   namespace: selection.namespace,
   mount: { type: 'string', about: 'The mount, in the backup and now' },
   path: { type: 'string', sensitive: true, about: 'A secret, or a folder with a final "/"' },
-  version: selection.version,
+  version: { type: 'uint32', about: 'The version; 0: the one that was current' },
   write: selection.write,
   show: { type: 'bool', about: 'Return the data of the secrets' },
   reviveDestroyed: selection.reviveDestroyed,

@@ -19,7 +19,7 @@ export const selection = {
   kind: {
     type: 'string',
     max: 16,
-    about: 'mount, auth, namespace, key, secret, policy or setting',
+    about: 'mount, auth, namespace, key, secret, version, policy or setting',
   },
   namespace: { type: 'string', max: 1024, about: 'The namespace of the item; empty: the root' },
   from: { ...name, about: 'Its name in the backup; that of a key or secret begins with its mount' },
@@ -37,8 +37,7 @@ export const selection = {
   version: {
     type: 'uint32',
     since: '0.5.0',
-    isVital: true,
-    about: 'The version of a KV 2 secret; 0: the one that was current',
+    about: 'For the kind "version": the version of the KV 2 secrets',
   },
 } as const satisfies MessageSpec;
 

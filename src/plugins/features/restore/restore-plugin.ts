@@ -54,6 +54,8 @@ const KINDS = new Map<string, (job: RestoreJob) => Steps>([
   ['namespace', restoreNamespace],
   ['key', restoreKey],
   ['secret', restoreNamedSecrets],
+  // A kind of its own, because a leader that doesn't know the field `version` would drop it, and restore another value.
+  ['version', restoreNamedSecrets],
   ['policy', restorePolicy],
   ['setting', restoreSetting],
 ]);
@@ -206,8 +208,10 @@ function restoreOf({ kind, version }: Selection): (job: RestoreJob) => Steps {
   const restore = KINDS.get(kind);
   if (restore === undefined)
     throw invalidRequest(`Invalid request: "kind" must be one of ${[...KINDS.keys()].join(', ')}`);
-  if (version !== 0 && kind !== 'secret')
-    throw invalidRequest('Invalid request: only a secret has a "version"');
+  if ((version !== 0) !== (kind === 'version'))
+    throw invalidRequest(
+      'Invalid request: the field "version" and the kind "version" need each other',
+    );
   return restore;
 }
 

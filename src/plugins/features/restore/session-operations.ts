@@ -106,5 +106,5 @@ export function runStep(deps: RestoreDeps, session: Session, c: ProcedureContext
 
 /** Secrets and settings need no consent here, because they are written as plain requests would write them. */
 export function isGuarded({ kind, write }: Selection): boolean {
-  return write && !['secret', 'policy', 'setting'].includes(kind);
+  return write && !['secret', 'version', 'policy', 'setting'].includes(kind);
 }

@@ -171,11 +171,11 @@ test('an earlier version of a secret comes back, and only KV 2 secrets have one'
   for (const value of ['first', 'second']) await put('db', value);
   await v.call('namespace.mount', { path: 'plain', type: 'kv1' });
   backup = v.backups.take();
-  expect(await restore('secret', 'secret/db', { version: 1 })).toEqual(['restored secret/db']);
+  expect(await restore('version', 'secret/db', { version: 1 })).toEqual(['restored secret/db']);
   expect(await get('db')).toBe('first');
-  await expect(restore('secret', 'secret/db', { version: 9 })).rejects.toThrow('Cannot find');
-  await expect(restore('secret', 'plain/db', { version: 1 })).rejects.toThrow('no versions');
-  await expect(restore('mount', 'secret', { version: 1 })).rejects.toThrow('only a secret');
+  await expect(restore('version', 'secret/db', { version: 9 })).rejects.toThrow('Cannot find');
+  await expect(restore('version', 'plain/db', { version: 1 })).rejects.toThrow('no versions');
+  await expect(restore('secret', 'secret/db', { version: 1 })).rejects.toThrow('need each other');
 });
 
 test('a deleted mount comes back with its newer keys, and a purged one with those of the backup', async () => {

@@ -135,13 +135,8 @@ export class RandomCase {
       return { ...split(this.subject('two', {}).from), version, write, show: this.chance(0.3) };
     const { from, to } = this.subject('', {});
     if (this.chance(0.15)) return { kind: 'mount', from: split(from).mount, write };
-    return {
-      kind: 'secret',
-      from,
-      to: this.#pick(['', to]),
-      write,
-      version: from.startsWith('one/') ? 0 : version,
-    };
+    const item = version === 0 ? { kind: 'secret' } : { kind: 'version', version };
+    return { ...item, from, to: this.#pick(['', to]), write };
   }
 
   #secret(whole: string): PlannedSecret {
