@@ -5,6 +5,7 @@ import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
+import { isYes } from '../input/is-yes.ts';
 import { folderPath } from '../input/secret-path.ts';
 import { readShares } from '../input/secret-text.ts';
 import { renderTable, textOf } from '../output/table.ts';
@@ -61,7 +62,7 @@ async function restore(cli: Cli, path: string): Promise<number> {
       io.err('Nothing was changed: add --yes to restore them\n');
       return exitStatus.ok;
     }
-    if (!/^\s*y(?:es)?\s*$/i.test(answer)) return exitStatus.ok;
+    if (!isYes(answer)) return exitStatus.ok;
   }
   return print(cli, await pass(cli, path, true));
 }
