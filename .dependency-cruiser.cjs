@@ -397,7 +397,8 @@ for (const folder of folders) {
       pathNot: [
         `^src/${folder}/index\\.ts$`,
         '^src/lib/wire/(generated|operations\\.ts$)',
-        '^src/lib/(duration|json-fault|json-scanner|named-some|saved-text)\\.ts$',
+        '^src/lib/time/duration\\.ts$',
+        '^src/lib/text/(json-fault|json-scanner|named-some|saved-text)\\.ts$',
         '^src/formats/secret-files/members\\.ts$',
       ],
     },

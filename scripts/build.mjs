@@ -116,7 +116,7 @@ const ownNativeCode = {
   name: 'own-native-code',
   setup({ onLoad }) {
     // An absolute path would change the hashes in the names of the modules.
-    const loader = "require('./src/lib/native-code.ts')";
+    const loader = "require('./src/lib/program/native-code.ts')";
     // LevelDB is loaded at its first use, because a node must first say where it can be unpacked.
     onLoad({ filter: /node_modules.classic-level.binding\.js$/ }, () => ({
       contents: `const load = (_, name) => Object.assign(module.exports, ${loader}.loadLevelDb())[name];

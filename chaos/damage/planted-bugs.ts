@@ -21,7 +21,7 @@ export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
     [
       // Loads the library of the npm package.
       {
-        file: 'lib/native-code',
+        file: 'lib/program/native-code',
         search:
           "if (isExecutable || nativeFault('leveldb') === undefined) return loadNative('leveldb');",
         replacement: "process.env['PREBUILDS_ONLY'] = '1';",

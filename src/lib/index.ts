@@ -1,19 +1,8 @@
-export {
-  addressGroup,
-  addressGroupOfPeer,
-  addressShare,
-  reportedAddress,
-  requireSeen,
-} from './address-group.ts';
-export { answerHalfOpen } from './answer-half-open.ts';
-export { type Backoff, backoffMs, spreadBackoffMs } from './backoff.ts';
-export { bytesOfBase64 } from './base64.ts';
-export { blankFault, readCaFile, refuseEmptyCa } from './blank-file.ts';
-export { booleanIn, isTrue } from './boolean-text.ts';
 export type { Branded } from './brand.ts';
-export { ByteReader, CodecError, NewerFormatError, readU32, readU64 } from './byte-reader.ts';
-export { ByteSlab } from './byte-slab.ts';
-export { ByteWriter, writeU64 } from './byte-writer.ts';
+export { bytesOfBase64 } from './bytes/base64.ts';
+export { ByteReader, CodecError, NewerFormatError, readU32, readU64 } from './bytes/byte-reader.ts';
+export { ByteSlab } from './bytes/byte-slab.ts';
+export { ByteWriter, writeU64 } from './bytes/byte-writer.ts';
 export {
   asBuffer,
   compareBytes,
@@ -27,52 +16,36 @@ export {
   sha256,
   utf8Bytes,
   utf8Text,
-} from './bytes.ts';
+} from './bytes/bytes.ts';
+export { type DerValue, derInside, derValueAt, derValues } from './bytes/der.ts';
+export { correctFlippedBit, crcPolynomials, isWithinOneBit } from './bytes/flipped-bit.ts';
+export { encodeFields, ProtoFields, readVarint } from './bytes/proto-fields.ts';
+export { decodeSnappyBlock } from './bytes/snappy-block.ts';
+export { type BudgetedCache, memoryBudget } from './collections/memory-budget.ts';
+export { NumberMap } from './collections/number-map.ts';
+export { oldestKeys } from './collections/oldest-keys.ts';
+export { partitionPoint } from './collections/partition-point.ts';
+export { RecentCache } from './collections/recent-cache.ts';
+export { guessCosts } from './credentials/guess-costs.ts';
+export { isInvalidToken, type Life, Lifetime, type LifetimePorts } from './credentials/lifetime.ts';
 export {
-  asAbortSignal,
-  type Cancellation,
-  CancelSource,
-  LinkedCancel,
-  throwIfAborted,
-} from './cancellation.ts';
+  type CodeForm,
+  codeOfStep,
+  stepOfCode,
+} from './credentials/one-time-password.ts';
+export { isShare, shareIn } from './credentials/share-text.ts';
+export { signedClaims } from './credentials/signed-claims.ts';
+export { checkLetters, hasTokenCheck, writeCheck } from './credentials/token-check.ts';
 export {
-  type Clock,
-  type ClockJump,
-  earliestMs,
-  latestMs,
-  systemClock,
-  type Timer,
-  type UndecidedJump,
-  waitingClock,
-} from './clock.ts';
-export {
-  type ConnectFailure,
-  connectFailureIn,
-  whyLost,
-  whyNoResponse,
-} from './connect-failure.ts';
-export {
-  type Consistency,
-  consistencyHeader,
-  consistencyIn,
-  formatConsistency,
-  parseConsistency,
-  type StateAge,
-} from './consistency.ts';
-export { faultOfConsumer } from './consumer-name.ts';
-export { CryptoThreads, rsaThread } from './crypto-threads.ts';
-export { type Deferred, deferred } from './deferred.ts';
-export { type DerValue, derInside, derValueAt, derValues } from './der.ts';
-export {
-  DAY_MS,
-  durationMs,
-  exactDurationText,
-  goDuration,
-  sumOfUnitsMs,
-  vaultDuration,
-} from './duration.ts';
+  type HeldToken,
+  type IssuedToken,
+  isSameToken,
+  type LeaseTokens,
+  TokenKeeper,
+} from './credentials/token-keeper.ts';
 export { errorMessage } from './errors/error-message.ts';
 export { type ErrorCode, errorTable, RESTORING_REFUSAL } from './errors/error-table.ts';
+export { InvariantError, invariant, unreachable } from './errors/invariant.ts';
 export { afterUnknownOutcome, afterWrite, mayBeApplied, uncertainCode } from './errors/outcome.ts';
 export { type ReportedFailure, reportedError } from './errors/reported-failure.ts';
 export {
@@ -84,56 +57,75 @@ export {
   StrongroomError,
 } from './errors/strongroom-error.ts';
 export type { ErrorTraits } from './errors/traits.ts';
+export { blankFault, readCaFile, refuseEmptyCa } from './files/blank-file.ts';
+export { isOpenToOthers } from './files/file-readers.ts';
+export { homePath } from './files/home-path.ts';
+export { takeProcessLock } from './files/process-lock.ts';
+export { isReadFault, readAroundFaults } from './files/read-around-faults.ts';
 export {
-  idText,
-  LongNumber,
-  parseExactly,
-  parseExactlyInSteps,
-  parseIds,
-  plainNumber,
-  stringifyExactly,
-} from './exact-json.ts';
-export { FairQueue, type Requester } from './fair-queue.ts';
-export { isOpenToOthers } from './file-readers.ts';
-export { correctFlippedBit, crcPolynomials, isWithinOneBit } from './flipped-bit.ts';
-export { forkedPids, forkProgram } from './fork-program.ts';
-export { isLike } from './glob.ts';
-export { GRPC_PREFIX_BYTES, grpcFrame, grpcMessageLength, isOneGrpcFrame } from './grpc-frame.ts';
-export { guessCosts } from './guess-costs.ts';
-export { homePath } from './home-path.ts';
-export { inTurns } from './in-turns.ts';
-export { InvariantError, invariant, unreachable } from './invariant.ts';
-export { jsonFault } from './json-fault.ts';
-export { JSON_STRING, scanJson } from './json-scanner.ts';
-export { KeyedMutex } from './keyed-mutex.ts';
-export { lacksMostChanges } from './lacks-most-changes.ts';
+  SYNCED_WRITES,
+  SYNCS_BY_WRITE,
+  syncFolder,
+  writeAtomically,
+} from './files/synced-files.ts';
+export {
+  type Consistency,
+  consistencyHeader,
+  consistencyIn,
+  formatConsistency,
+  parseConsistency,
+  type StateAge,
+} from './freshness/consistency.ts';
+export { lacksMostChanges } from './freshness/lacks-most-changes.ts';
+export {
+  type Notice,
+  noticeIn,
+  type OnNotice,
+  outageAgeMs,
+  reportNotice,
+} from './freshness/notice.ts';
 export { Late } from './late.ts';
-export { isInvalidToken, type Life, Lifetime, type LifetimePorts } from './lifetime.ts';
-export { type BudgetedCache, memoryBudget } from './memory-budget.ts';
-export { namedSome } from './named-some.ts';
+export {
+  addressGroup,
+  addressGroupOfPeer,
+  addressShare,
+  reportedAddress,
+  requireSeen,
+} from './network/address-group.ts';
+export { answerHalfOpen } from './network/answer-half-open.ts';
+export {
+  type ConnectFailure,
+  connectFailureIn,
+  whyLost,
+  whyNoResponse,
+} from './network/connect-failure.ts';
+export {
+  GRPC_PREFIX_BYTES,
+  grpcFrame,
+  grpcMessageLength,
+  isOneGrpcFrame,
+} from './network/grpc-frame.ts';
+export {
+  addressOfPeer,
+  isNetwork,
+  Networks,
+  type OwnIdentity,
+  type Reach,
+} from './network/networks.ts';
+export { type OnBack, ReachabilityProbes } from './network/reachability-probes.ts';
+export { readBody, responseBytes, responseText } from './network/read-body.ts';
+export { isStoreAddress } from './network/store-address.ts';
+export { addressUnavailable, splitAddress, TcpPort } from './network/tcp-port.ts';
+export { CaFile, caOption, caText, readCaFolder, type TrustedCa } from './network/trusted-ca.ts';
+export { forkedPids, forkProgram } from './program/fork-program.ts';
 export {
   allowUnpackingIn,
   levelDbPatch,
   loadLevelDb,
   loadNative,
   nativeFault,
-} from './native-code.ts';
-export { editDistance, nearestWord, unknownWord } from './nearest-word.ts';
-export { addressOfPeer, isNetwork, Networks, type OwnIdentity, type Reach } from './networks.ts';
-export { type Notice, noticeIn, type OnNotice, outageAgeMs, reportNotice } from './notice.ts';
-export { NumberMap } from './number-map.ts';
-export { oldestKeys } from './oldest-keys.ts';
-export {
-  type CodeForm,
-  codeOfStep,
-  stepOfCode,
-} from './one-time-password.ts';
-export { Pacer, restMsFor } from './pacer.ts';
-export { partitionPoint } from './partition-point.ts';
-export { isPayload, jsonObjectIn, type Payload } from './payload.ts';
-export { faultOfName } from './plain-name.ts';
-export { POD_ACCOUNT, podApiServer } from './pod-account.ts';
-export { takeProcessLock } from './process-lock.ts';
+} from './program/native-code.ts';
+export { POD_ACCOUNT, podApiServer } from './program/pod-account.ts';
 export {
   type ChildProgram,
   childProgram,
@@ -142,7 +134,7 @@ export {
   packageFolder,
   programFile,
   readProgramFile,
-} from './program-files.ts';
+} from './program/program-files.ts';
 export {
   programVersion,
   sourceCommit,
@@ -151,13 +143,7 @@ export {
   VAULT_SPOKEN,
   vaultVersion,
   versionInVaultVersion,
-} from './program-version.ts';
-export { encodeFields, ProtoFields, readVarint } from './proto-fields.ts';
-export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from './random.ts';
-export { type OnBack, ReachabilityProbes } from './reachability-probes.ts';
-export { isReadFault, readAroundFaults } from './read-around-faults.ts';
-export { readBody, responseBytes, responseText } from './read-body.ts';
-export { RecentCache } from './recent-cache.ts';
+} from './program/program-version.ts';
 export {
   FORMAT_MIN,
   isTooOld,
@@ -165,31 +151,25 @@ export {
   requireRecentNode,
   tooOldReason,
   VERSION_HEADER,
-} from './releases.ts';
-export { RequestPace } from './request-pace.ts';
-export { safeForTerminal } from './safe-for-terminal.ts';
+} from './program/releases.ts';
+export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from './random.ts';
 export {
-  encodingFault,
-  encodingOf,
-  plainLines,
-  savedLines,
-  savedText,
-  typedLine,
-} from './saved-text.ts';
-export { schemaFault } from './schema-fault.ts';
-export { Semaphore } from './semaphore.ts';
-export { isShare, shareIn } from './share-text.ts';
-export { SharedLimit } from './shared-limit.ts';
-export { shellWord } from './shell-word.ts';
-export { signedClaims } from './signed-claims.ts';
-export { sleep, sleepAcrossSuspend } from './sleep.ts';
-export { decodeSnappyBlock } from './snappy-block.ts';
-export { spacingFault } from './spacing-fault.ts';
-export { isStoreAddress } from './store-address.ts';
-export { SYNCED_WRITES, SYNCS_BY_WRITE, syncFolder, writeAtomically } from './synced-files.ts';
-export { addressUnavailable, splitAddress, TcpPort } from './tcp-port.ts';
-export { burstDelayOf, noteRequestOf } from './tenant-pace.ts';
-export { withTimeout } from './time-limit.ts';
+  asAbortSignal,
+  type Cancellation,
+  CancelSource,
+  LinkedCancel,
+  throwIfAborted,
+} from './scheduling/cancellation.ts';
+export { CryptoThreads, rsaThread } from './scheduling/crypto-threads.ts';
+export { type Deferred, deferred } from './scheduling/deferred.ts';
+export { FairQueue, type Requester } from './scheduling/fair-queue.ts';
+export { inTurns } from './scheduling/in-turns.ts';
+export { KeyedMutex } from './scheduling/keyed-mutex.ts';
+export { Pacer, restMsFor } from './scheduling/pacer.ts';
+export { RequestPace } from './scheduling/request-pace.ts';
+export { Semaphore } from './scheduling/semaphore.ts';
+export { SharedLimit } from './scheduling/shared-limit.ts';
+export { burstDelayOf, noteRequestOf } from './scheduling/tenant-pace.ts';
 export {
   atOnce,
   eachInSteps,
@@ -199,14 +179,56 @@ export {
   type Steps,
   sliceCount,
   slicePacer,
-} from './time-slices.ts';
-export { durationText, timeText } from './time-text.ts';
-export { checkLetters, hasTokenCheck, writeCheck } from './token-check.ts';
+} from './scheduling/time-slices.ts';
+export { booleanIn, isTrue } from './text/boolean-text.ts';
+export { faultOfConsumer } from './text/consumer-name.ts';
 export {
-  type HeldToken,
-  type IssuedToken,
-  isSameToken,
-  type LeaseTokens,
-  TokenKeeper,
-} from './token-keeper.ts';
-export { CaFile, caOption, caText, readCaFolder, type TrustedCa } from './trusted-ca.ts';
+  idText,
+  LongNumber,
+  parseExactly,
+  parseExactlyInSteps,
+  parseIds,
+  plainNumber,
+  stringifyExactly,
+} from './text/exact-json.ts';
+export { isLike } from './text/glob.ts';
+export { jsonFault } from './text/json-fault.ts';
+export { JSON_STRING, scanJson } from './text/json-scanner.ts';
+export { namedSome } from './text/named-some.ts';
+export { editDistance, nearestWord, unknownWord } from './text/nearest-word.ts';
+export { isPayload, jsonObjectIn, type Payload } from './text/payload.ts';
+export { faultOfName } from './text/plain-name.ts';
+export { safeForTerminal } from './text/safe-for-terminal.ts';
+export {
+  encodingFault,
+  encodingOf,
+  plainLines,
+  savedLines,
+  savedText,
+  typedLine,
+} from './text/saved-text.ts';
+export { schemaFault } from './text/schema-fault.ts';
+export { shellWord } from './text/shell-word.ts';
+export { spacingFault } from './text/spacing-fault.ts';
+export { type Backoff, backoffMs, spreadBackoffMs } from './time/backoff.ts';
+export {
+  type Clock,
+  type ClockJump,
+  earliestMs,
+  latestMs,
+  systemClock,
+  type Timer,
+  type UndecidedJump,
+  waitingClock,
+} from './time/clock.ts';
+export {
+  DAY_MS,
+  durationMs,
+  exactDurationText,
+  goDuration,
+  sumOfUnitsMs,
+  vaultDuration,
+} from './time/duration.ts';
+export { sleep, sleepAcrossSuspend } from './time/sleep.ts';
+export { withTimeout } from './time/time-limit.ts';
+export { durationText, timeText } from './time/time-text.ts';

@@ -1,5 +1,5 @@
+import { invariant } from './errors/invariant.ts';
 import { StrongroomError } from './errors/strongroom-error.ts';
-import { invariant } from './invariant.ts';
 
 /** A dependency that is built after a part that needs it, because the two need each other. */
 export class Late<T extends object> {

@@ -1,4 +1,4 @@
-import { guessCosts } from '../../src/lib/guess-costs.ts';
+import { guessCosts } from '../../src/lib/credentials/guess-costs.ts';
 
 // A login takes a tenth of a second by design. Hundreds of tests log in, and few are about that.
 guessCosts.password = 4;

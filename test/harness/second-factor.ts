@@ -1,4 +1,4 @@
-import { codeOfStep } from '../../src/lib/one-time-password.ts';
+import { codeOfStep } from '../../src/lib/credentials/one-time-password.ts';
 
 const STEP_MS = 30_000;
 

@@ -1,4 +1,4 @@
-import { DAY_MS } from '../../../src/lib/duration.ts';
+import { DAY_MS } from '../../../src/lib/time/duration.ts';
 
 /** Time units, each with the shortest duration that uses it: "90 days" says more than "3 months". */
 const UNITS = [

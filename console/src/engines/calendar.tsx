@@ -1,4 +1,4 @@
-import { DAY_MS } from '../../../src/lib/duration.ts';
+import { DAY_MS } from '../../../src/lib/time/duration.ts';
 import { Icon } from '../components/icon.tsx';
 
 const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'];

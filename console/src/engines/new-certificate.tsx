@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { DAY_MS } from '../../../src/lib/duration.ts';
+import { DAY_MS } from '../../../src/lib/time/duration.ts';
 import { call } from '../components/call.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { SelectField, TextField } from '../components/field.tsx';

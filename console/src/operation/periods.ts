@@ -1,4 +1,4 @@
-import { DAY_MS } from '../../../src/lib/duration.ts';
+import { DAY_MS } from '../../../src/lib/time/duration.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;

@@ -5,7 +5,7 @@ import {
   readSecretFile,
   SecretFileError,
 } from '../../../src/formats/secret-files/index.ts';
-import { encodingFault, savedText } from '../../../src/lib/saved-text.ts';
+import { encodingFault, savedText } from '../../../src/lib/text/saved-text.ts';
 
 /** Parses a file that the user has chosen. @throws SecretFileError */
 export async function readChosenFile(file: File): Promise<FileContent> {

@@ -1,4 +1,4 @@
-import { DAY_MS } from '../../../src/lib/duration.ts';
+import { DAY_MS } from '../../../src/lib/time/duration.ts';
 import { call } from '../components/call.ts';
 import type { ResponseFields } from '../components/messages.ts';
 import type { SecretLocation } from './location.ts';

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { DAY_MS } from '../../../src/lib/duration.ts';
+import { DAY_MS } from '../../../src/lib/time/duration.ts';
 import { Icon } from '../components/icon.tsx';
 import { Notice, Problem } from '../components/notice.tsx';
 import type { CallError } from '../components/post.ts';

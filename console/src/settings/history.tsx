@@ -1,5 +1,5 @@
 import type { SettingPage } from '../../../src/formats/setting-pages/index.ts';
-import { durationMs } from '../../../src/lib/duration.ts';
+import { durationMs } from '../../../src/lib/time/duration.ts';
 import { addressOf, go } from '../components/address.ts';
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';

@@ -5,8 +5,8 @@
  * back unchanged, and what a format can't carry is refused. No error, note or plan's list of changes contains a value.
  */
 
-export { faultInJson, type JsonFault } from '../../lib/json-fault.ts';
-export { namedSome } from '../../lib/named-some.ts';
+export { faultInJson, type JsonFault } from '../../lib/text/json-fault.ts';
+export { namedSome } from '../../lib/text/named-some.ts';
 export { type CollectedFolder, collectFolder, inBatches } from './collect-folder.ts';
 export { jsonOf, type Member, membersOf, plainValue } from './members.ts';
 export { changeKinds, type ImportPlan, planImport } from './plan-import.ts';

@@ -1,4 +1,4 @@
-import { JSON_STRING, scanJson } from '../../lib/json-scanner.ts';
+import { JSON_STRING, scanJson } from '../../lib/text/json-scanner.ts';
 
 /**
  * A field of a secret (a JSON member), with the exact JSON text of its value. Unchanged values keep the same

@@ -1,4 +1,4 @@
-import { namedSome } from '../../lib/named-some.ts';
+import { namedSome } from '../../lib/text/named-some.ts';
 
 /** A variable of a `.env` file, or the reason why a line isn't valid. */
 export type EnvEntry =

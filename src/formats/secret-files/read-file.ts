@@ -1,4 +1,4 @@
-import { faultInJson } from '../../lib/json-fault.ts';
+import { faultInJson } from '../../lib/text/json-fault.ts';
 import { compactJson, type Member, membersOf } from './members.ts';
 import { envEntries, readingNotes, withPlainLines } from './read-env.ts';
 import {

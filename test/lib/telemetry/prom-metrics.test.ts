@@ -61,12 +61,11 @@ describe('promMetrics', () => {
       ...options,
       name: 'own_seconds',
       buckets: [1, 2],
-      alsoAs: [{ name: 'old_seconds', labels: ['of'] }],
     });
     for (let at = 0; at < 600; at++) seconds.observe(at % 3, { by: `"${at}"\n` });
     const text = await metrics.text();
     expect(text).toBe(await registry.metrics());
-    expect(text).toContain('old_seconds_bucket{le="1",of="\\"599\\"\\n"} 0');
+    expect(text).toContain('own_seconds_bucket{le="1",by="\\"599\\"\\n"} 0');
   });
 
   it('measures the delay of the event loop', async () => {

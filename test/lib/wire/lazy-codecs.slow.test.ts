@@ -44,8 +44,8 @@ test.each([
 test('a decoded message shows which member of a oneof was sent', () => {
   const { Consistency } = api.v1;
   const bytes = Consistency.encode({ eventual: true }).finish();
-  const { linearizable, boundedStalenessMs, eventual } = Consistency.decode(bytes);
-  expect([linearizable, boundedStalenessMs, eventual]).toEqual([null, null, true]);
+  const members = { linearizable: null, boundedStalenessMs: null, eventual: true };
+  expect(Consistency.decode(bytes)).toMatchObject(members);
 });
 
 test('a process creates only the codecs that it uses, even if it may not evaluate strings', () => {

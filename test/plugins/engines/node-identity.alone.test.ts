@@ -20,7 +20,7 @@ import { tenant, tenantOf } from '../../harness/tenant-of.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
 // Kubernetes mounts the pod's token at a fixed path, where a test must not write.
-vi.mock('../../../src/lib/pod-account.ts', async (importOriginal) => ({
+vi.mock('../../../src/lib/program/pod-account.ts', async (importOriginal) => ({
   ...(await importOriginal<object>()),
   POD_ACCOUNT: `${process.getBuiltinModule('node:os').tmpdir()}/pod-account-${process.pid}`,
 }));
