@@ -51,10 +51,6 @@ export class MemoryBackend implements VaultBackend {
 
   readonly stateAge = () => ({ ageMs: 0, inOutage: false });
 
-  allowsManyNamespaces(): boolean {
-    return true;
-  }
-
   isLeader(): boolean {
     return true;
   }

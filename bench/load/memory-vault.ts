@@ -25,7 +25,6 @@ function withoutClass(backend: MemoryBackend): VaultBackend {
   return {
     store: backend.store,
     stateAge: () => backend.stateAge(),
-    allowsManyNamespaces: () => true,
     namespaceKeys: backend.namespaceKeys,
     barrier: () => backend.barrier(),
     isLeader: () => backend.isLeader(),

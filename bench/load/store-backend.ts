@@ -35,10 +35,6 @@ export class StoreBackend implements VaultBackend {
 
   readonly stateAge = () => ({ ageMs: 0, inOutage: false });
 
-  allowsManyNamespaces(): boolean {
-    return true;
-  }
-
   isLeader(): boolean {
     return true;
   }

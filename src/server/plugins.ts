@@ -29,6 +29,7 @@ import {
   kv1Engine,
   kvEngine,
   type OutsideOptions,
+  type PrepareUse,
   pkiEngine,
   type RotationResult,
   rabbitmqEngine,
@@ -86,6 +87,7 @@ import { certificateReader } from './cluster/certificates/index.ts';
 export interface RotationOptions extends KvOptions {
   /** Counts each attempt to change a password in another system. */
   readonly countAccount: (engine: 'database' | 'directory', result: RotationResult) => void;
+  readonly prepareUse?: PrepareUse | undefined;
 }
 
 /**
@@ -106,10 +108,8 @@ export function plugins(
   external = new ExternalPlugins(),
 ): readonly Plugin[] {
   const order = rotationOrder();
-  const prepareUse = rotation?.prepareUse;
   const passwords = (engine: 'database' | 'directory') => ({
     order,
-    prepareUse,
     countRotation: (result: RotationResult) => rotation?.countAccount(engine, result),
   });
   return [
@@ -117,10 +117,9 @@ export function plugins(
     kv1Engine(),
     pkiEngine(managedKeys(hsms), {
       isLenient,
-      prepareUse,
       ...(acme === undefined ? {} : { outside: acme }),
     }),
-    transitEngine(managedKeys(hsms), prepareUse),
+    transitEngine(managedKeys(hsms)),
     sshEngine(managedKeys(hsms)),
     totpEngine(),
     databaseEngine({ ...passwords('database'), external }),
@@ -131,8 +130,8 @@ export function plugins(
     githubEngine(),
     googleEngine(),
     azureEngine(),
-    acmeEngine({ prepareUse }),
-    kmipEngine(prepareUse),
+    acmeEngine(),
+    kmipEngine(rotation?.prepareUse),
     approle(),
     userpass(),
     cert(certificateReader),

@@ -156,7 +156,7 @@ function createPlugins(
   options: VaultOptions,
   { core, features, late }: { core: Core; features: VaultFeatures; late: LateParts },
 ): readonly Plugin[] {
-  const { engines, prepareUse: prepare, rehearse } = options;
+  const { engines, rehearse } = options;
   const leases = leaseDeps(core);
   const deletion = new NamespaceDeletion(core.backend, core.storage, core.runner);
   const own: OwnParts = {
@@ -166,7 +166,7 @@ function createPlugins(
     tokens: tokenDeps(core),
     wrapping: { ...core, newToken: (uuid) => core.authenticator.newToken(core.random, { uuid }) },
     approvals: approvalDeps(options, core, late),
-    imports: { ...core, prepare, rehearse },
+    imports: { ...core, rehearse },
     damage: core,
     history: { ...core, ...core.settingReads },
     consistency: core,

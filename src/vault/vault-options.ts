@@ -8,7 +8,7 @@ import type { StepListener } from './core-operations/approvals/step-events.ts';
 import type { AuditControls } from './core-operations/audit-api/audit-controls.ts';
 import type { BackupControls } from './core-operations/cluster/backup-operations.ts';
 import type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
-import type { ImportDeps, Rehearse } from './core-operations/import/import-plugin.ts';
+import type { Rehearse } from './core-operations/import/import-plugin.ts';
 import type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 import type { SealControls } from './core-operations/seal/seal-controls.ts';
 import type { Plugin } from './plugin/plugin.ts';
@@ -32,8 +32,6 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
   readonly engines: readonly Plugin[];
   /** Builds everything above the core. For the core alone, pass `noFeatures`. */
   readonly features: (core: VaultCore) => Features;
-  /** Checks that all nodes can read what the import of a snapshot stores. Default: there are no other nodes. */
-  readonly prepareUse?: ImportDeps['prepare'];
   /** Runs requests of an import against a copy of the state. Without it, imports cannot be checked. */
   readonly rehearse?: Rehearse;
   /** Verifies signed tokens of OAuth issuers. Without it, they aren't accepted. */

@@ -133,8 +133,6 @@ export interface VaultFixture extends AsyncDisposable {
     failNextDestroy: boolean;
     /** Seal-wrapped mounts can't be opened. */
     hsmAway: boolean;
-    /** A node of an earlier release is in the cluster. */
-    hasOlderNode: boolean;
     /** How often the key for such mounts was requested before it existed. */
     sealWrapsPrepared: number;
   };
@@ -225,7 +223,6 @@ export async function startVault(
     loseNextResult: false,
     failNextDestroy: false,
     hsmAway: false,
-    hasOlderNode: false,
     sealWrapsPrepared: 0,
   };
   const apply = (transaction: Transaction): TransactionResult => {
@@ -242,7 +239,6 @@ export async function startVault(
       return set.sealed ? undefined : barrier;
     },
     isLeader: () => set.leader,
-    allowsManyNamespaces: () => !set.hasOlderNode,
     isDiskCritical: () => set.isDiskCritical,
     requireDiskSpace() {
       if (!set.hasRoom) throw new StrongroomError('store.disk-full', 'The disk is nearly full');

@@ -2,7 +2,6 @@
 
 import { StrongroomError } from '../../lib/index.ts';
 import {
-  allows,
   type CarryContext,
   type Change,
   copyChange,
@@ -125,11 +124,10 @@ function carryOf(pair: RecordPair, options: AccountOptions): Change['carry'] {
   if (loginsOf(source).every((login) => known.some((one) => isSameLogin(one, login))))
     return undefined;
   const { isSourceFirst, isCertain } = orderOf(source, target, pair.isSourceLater);
-  const asksServer = !isCertain && allows(pair.allowedFormat, 'uncertainPasswords');
-  if (!isSourceFirst && !asksServer) return undefined;
+  if (!isSourceFirst && isCertain) return undefined;
   return async (c) => {
     if (isSourceFirst) await options.replacing(c, key, source);
-    if (!asksServer) return await c.copy(pair.kind, pair.path);
+    if (isCertain) return await c.copy(pair.kind, pair.path);
     const candidates = loginsOf(isSourceFirst ? target : source).slice(0, CANDIDATES_MAX);
     const account: RotatingAccount = {
       ...(isSourceFirst ? source : target),

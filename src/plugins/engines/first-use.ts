@@ -2,8 +2,8 @@ import type { Cancellation } from '../../lib/index.ts';
 import type { MarkedFeature } from '../../vault/index.ts';
 
 /**
- * Called on the leader before an engine stores something that older releases would misread.
- * @throws StrongroomError `cluster.change-refused` while a node may run such a release.
+ * Called on the leader before an engine first stores something of a feature. It records that the feature is in use.
+ * @throws StrongroomError `cluster.change-refused` if the feature needs a data format that the cluster doesn't allow yet.
  */
 export type PrepareUse = (feature: MarkedFeature, signal: Cancellation) => Promise<void>;
 

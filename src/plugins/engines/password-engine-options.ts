@@ -1,6 +1,5 @@
 import type { Random } from '../../lib/index.ts';
 import type { RotationOrder, RotationResult } from '../account-rotation/index.ts';
-import type { PrepareUse } from './first-use.ts';
 
 /** The options of an engine that changes passwords at other servers. */
 export interface PasswordEngineOptions {
@@ -9,5 +8,4 @@ export interface PasswordEngineOptions {
   readonly countRotation?: (result: RotationResult) => void;
   /** The order of rotations, which may include other engines. */
   readonly order?: RotationOrder;
-  readonly prepareUse?: PrepareUse | undefined;
 }

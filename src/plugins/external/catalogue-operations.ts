@@ -112,7 +112,6 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
           const fault = await (await external.host()).faultOf(plugin);
           if (fault !== undefined)
             throw invalidRequest(`Cannot register plug-in "${nameOf(plugin)}": ${fault}`);
-          await external.prepare?.('plugins', c.signal);
           await c.transact((storage) => {
             const others = without(storage, plugin);
             if (others.length >= PLUGINS_MAX)

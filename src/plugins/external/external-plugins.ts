@@ -1,4 +1,4 @@
-import { type Cancellation, equalBytes, invalidRequest } from '../../lib/index.ts';
+import { equalBytes, invalidRequest } from '../../lib/index.ts';
 import { ROOT_NAMESPACE, type StorageView, type VaultCore } from '../../vault/index.ts';
 import { catalogue, chooseVersion, type PluginId, type Registered } from './catalogue.ts';
 import type { Host } from './host/host.ts';
@@ -6,8 +6,6 @@ import { NO_PLUGINS, type PluginSettings } from './plugin-settings.ts';
 
 /** The door to the host of external plug-ins, which is loaded when one of them is first needed. */
 export class ExternalPlugins implements Disposable {
-  /** Runs before the first plug-in is registered. @throws StrongroomError `cluster.change-refused` */
-  readonly prepare: ((feature: 'plugins', signal: Cancellation) => Promise<void>) | undefined;
   /** The `plugin_name` of each built-in kind of database. The database engine adds them. */
   readonly builtInDatabases = new Set<string>();
   readonly #settings: PluginSettings;
@@ -15,9 +13,8 @@ export class ExternalPlugins implements Disposable {
   #host: Host | undefined;
   #isStopped = false;
 
-  constructor(settings: PluginSettings = NO_PLUGINS, prepare?: ExternalPlugins['prepare']) {
+  constructor(settings: PluginSettings = NO_PLUGINS) {
     this.#settings = settings;
-    this.prepare = prepare;
   }
 
   /** Connects the vault, which is created from the declarations of its plug-ins, and so after them. */

@@ -67,12 +67,11 @@ export async function openVault(
   const outlets = await openApprovalWebhooks(config.emergency.webhooks, metrics);
   const rotation = await secretRotation(config.rotation, metrics);
   const isCompatible = config.profile !== undefined;
-  const external = new ExternalPlugins(config.plugins, prepareUse);
+  const external = new ExternalPlugins(config.plugins);
   const options = { ...rotation, prepareUse };
   const engines = plugins(outlets.emergency, isCompatible, hsms, config.acme, options, external);
   const vault: FullVault<Features> = createVault({
     ...own,
-    prepareUse,
     backend,
     ...(tracing === undefined ? {} : { traceAudit: tracing.audit }),
     engines,

@@ -39,8 +39,6 @@ export function workerAccess(
     forwardTo: onlyInMain,
     forwardsAfter: isForMain,
     decidesLogins: true,
-    // Only the leader's background jobs and writes ask.
-    allowsManyNamespaces: () => false,
     namespaceKeys: { create: onlyInMain, destroy: onlyInMain },
   };
 }

@@ -42,7 +42,7 @@ export interface VaultBackend {
   reconnects?(signal: Cancellation): Promise<boolean>;
   /** In a worker: waits until its copy has what the main process has now, and updates `stateAge`. */
   followMain?(signal: Cancellation): Promise<void>;
-  /** Before the setting's first use. @throws StrongroomError `cluster.change-refused` */
+  /** Before the setting's first use: records that it is in use, so that all nodes begin to track the age of their state. */
   prepareConsistency?(signal: Cancellation): Promise<void>;
   /** On the leader: finds the regions that may serve state from before the present revision. */
   readonly regions?: {
@@ -76,8 +76,6 @@ export interface VaultBackend {
    * @throws StrongroomError `cluster.change-refused`
    */
   requireSealWrapLost?(epoch: number, signal: Cancellation): Promise<void>;
-  /** Whether the cluster stores the format for many namespaces, so that no node of an earlier release can be in it. */
-  allowsManyNamespaces(): boolean;
   /** Records which program has received which version of a secret. Optional. */
   readonly deliveries?: DeliveryListener;
   /** Erases a state that a restore has replaced. Does nothing if it is gone. */

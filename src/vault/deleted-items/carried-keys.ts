@@ -8,7 +8,6 @@ import { fingerprintsOf, firstName } from '../plugin/records/restore-rules.ts';
 import { addDeletedItem, readItem, waitingItem } from '../records/deleted-item.ts';
 import { decodeRecord } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
-import { allows } from '../storage/data-formats.ts';
 
 /** A larger item is carried without looking further, because a transaction can read only so much. */
 const COMPARED_MAX = 8192;
@@ -19,7 +18,7 @@ export function deletedKeyRule(goingBack: () => GoingBack): KeyRule {
     describe: () => ({ noun: 'deleted key', name: '', policyPath: '' }),
     async compare(pair) {
       const { source, target, path } = pair;
-      if (path.length > 1 || !allows(pair.allowedFormat, 'deletedItems')) return undefined;
+      if (path.length > 1) return undefined;
       const { namespace } = target.mount.area(0);
       const idIn = ({ mount }: RecordPair['source']) => `${hex(mount.uuid)}-${path[0]}`;
       const item = waitingItem(source.storage, source.mount.area(0).namespace, 'key', idIn(source));

@@ -17,8 +17,6 @@ import {
   type DeletionKeeper,
   putItem,
 } from '../records/deleted-item.ts';
-import { allows } from '../storage/data-formats.ts';
-import { EarlierReleases } from '../storage/earlier-releases.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { RunningTime } from './running-time.ts';
 
@@ -32,11 +30,9 @@ interface DeletedItemsDeps {
 export class DeletedItems implements DeletionKeeper {
   readonly runningTime: RunningTime;
   readonly #deps: DeletedItemsDeps;
-  readonly #earlierReleases: EarlierReleases;
 
   constructor(deps: DeletedItemsDeps) {
     this.#deps = deps;
-    this.#earlierReleases = new EarlierReleases(deps.backend.store);
     this.runningTime = new RunningTime(deps.backend.store, deps.clock, deps.random);
   }
 
@@ -45,7 +41,6 @@ export class DeletedItems implements DeletionKeeper {
   }
 
   waitingMs(storage: StorageView): number {
-    if (!allows(this.#earlierReleases.allowedFormat, 'deletedItems')) return 0;
     return waitingTimeMs(storage, this.isDualControlOn);
   }
 

@@ -25,7 +25,6 @@ import { type DeletedItem, itemArea, itemPath } from '../records/deleted-item.ts
 import { mountedKind } from '../records/lease-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemKind } from '../records/record-areas.ts';
-import { allows } from '../storage/data-formats.ts';
 import { pathSegments } from '../storage/paths.ts';
 import type { StorageView } from '../storage/storage.ts';
 import { CallerRights } from '../tokens/caller-rights.ts';
@@ -276,8 +275,8 @@ function purge(deps: DeletedDeps): Operation {
       kind: 'procedure',
       async handle(c, request) {
         const found = await findAll(c, request.items);
-        const { caller, nowMs, earlierReleases } = c;
-        const noted = { caller, nowMs, earlierReleases, mount: systemMount(c.namespace.uuid) };
+        const { caller, nowMs } = c;
+        const noted = { caller, nowMs, mount: systemMount(c.namespace.uuid) };
         await c.transact(
           (storage) => {
             for (const item of found) {
@@ -366,11 +365,7 @@ function config(deps: DeletedDeps): readonly Operation[] {
   ];
 }
 
-function setWaitingTime({ storage, earlierReleases }: WriteContext, waitingMs: number): void {
-  if (!allows(earlierReleases.allowedFormat, 'deletedItems'))
-    throw invalidRequest(
-      'Cannot set the waiting time: earlier releases do not know deleted items. Run "strongroom operator finish-upgrade" first',
-    );
+function setWaitingTime({ storage }: WriteContext, waitingMs: number): void {
   if (shortening(storage, waitingMs)) storage.declare('protection');
   waitingSetting.put(storage, { waitingMs });
 }

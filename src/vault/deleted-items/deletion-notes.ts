@@ -8,7 +8,6 @@ import type { WriteContext } from '../plugin/operations/contexts.ts';
 import { MountRecords } from '../plugin/records/mount-records.ts';
 import { type Author, authorOf } from '../records/author.ts';
 import { mountedKind } from '../records/lease-record.ts';
-import { allows } from '../storage/data-formats.ts';
 
 export interface DeletionNote {
   /** Versions are `deleted` or `destroyed`, a whole secret is `erased`, and a key is `purged`. */
@@ -23,12 +22,11 @@ const notes = new MountRecords<DeletionNote>(mountedKind.settingHistory);
 
 /** @param version the newest of the deleted versions, so that the deletion of another doesn't replace this note. */
 export function noteDeletion(
-  c: Pick<WriteContext, 'storage' | 'mount' | 'nowMs' | 'caller' | 'earlierReleases'>,
+  c: Pick<WriteContext, 'storage' | 'mount' | 'nowMs' | 'caller'>,
   path: string,
   action: DeletionNote['action'],
   version = 0,
 ): void {
-  if (!allows(c.earlierReleases.allowedFormat, 'deletedItems')) return;
   const waitingMs = waitingTimeMs(c.storage, false);
   if (waitingMs === 0 || c.storage.isDiskFull?.()) return;
   const note = { action, path, writtenAtMs: c.nowMs, author: authorOf(c.caller) };

@@ -8,7 +8,6 @@ import type { ProcedureContext } from '../plugin/operations/contexts.ts';
 import type { MountState } from '../plugin/records/in-restore.ts';
 import { fingerprintsOf } from '../plugin/records/restore-rules.ts';
 import { type DeletedItem, dropDeletedItem } from '../records/deleted-item.ts';
-import { FEATURES } from '../storage/data-formats.ts';
 import { checkName } from '../storage/paths.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
@@ -48,7 +47,6 @@ export async function undeleteKeys(
     meanings: ['key'],
     newName,
     nowMs: c.nowMs,
-    allowedFormat: FEATURES.deletedItems.format,
   } as const;
   const differences = () =>
     deps.goingBack().mountDifferences(saved, { storage: view, mount }, options);

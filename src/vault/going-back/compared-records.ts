@@ -133,7 +133,7 @@ export class ComparedRecords {
     { meaning, kind, path, value }: Subject,
     storage: StorageView,
   ): Promise<RecordPair | undefined> {
-    const { sourceKnows, onlyAdds = false, newName, allowedFormat, nowMs } = this.options;
+    const { sourceKnows, onlyAdds = false, newName, nowMs } = this.options;
     const { mount } = this.target;
     const area = mount.area(kind.number);
     const stored = unlessProvedDamaged(() => storage.get(area, path));
@@ -158,7 +158,6 @@ export class ComparedRecords {
       onlyAdds,
       followsMoves: this.options.followsMoves === true,
       newName,
-      allowedFormat,
       nowMs,
     };
   }

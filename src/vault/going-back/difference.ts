@@ -49,7 +49,6 @@ export interface CarryTarget extends Pick<DutyContext, 'transact'> {
 
 export interface CompareOptions {
   readonly nowMs: number;
-  readonly allowedFormat: number;
   /** Where a comparison of whole states continues: 0 is all removals, and the source's mounts count from 1. */
   readonly firstMount?: number;
   /** Called before each of the source's mounts, and after the last. */

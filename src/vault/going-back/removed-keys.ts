@@ -13,7 +13,6 @@ import { fingerprintsOf, namespaceOf } from '../plugin/records/restore-rules.ts'
 import { waitingItem } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
-import { allows } from '../storage/data-formats.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
 import {
@@ -59,7 +58,7 @@ export async function* removedKeys(c: Comparison): AsyncIterable<Difference> {
     for await (const { ids } of keyRecords(c, c.source)) for (const id of ids) inUse.add(id);
     const waiting = await waitingKeys(c);
     for (const group of groups) {
-      const event = whyUsable(c, group, inUse);
+      const event = whyUsable(group, inUse);
       yield {
         ...described(c, group, event ?? `deleted or replaced ${WAITS}`),
         carry: event === undefined ? (into) => carry(c, group, waiting, into) : undefined,
@@ -124,9 +123,7 @@ function described({ namespace, target: { mount } }: Comparison, group: Group, e
   };
 }
 
-function whyUsable(c: Comparison, group: Group, inUse: ReadonlySet<string>): string | undefined {
-  if (!allows(c.allowedFormat, 'deletedItems'))
-    return 'deleted or replaced (it cannot wait before finish-upgrade)';
+function whyUsable(group: Group, inUse: ReadonlySet<string>): string | undefined {
   const isInUse = group.some(({ ids }) => ids.some((id) => inUse.has(id)));
   return isInUse ? 'deleted or renamed (its material is still in use)' : undefined;
 }

@@ -8,7 +8,6 @@ import { addDeletedItem } from '../records/deleted-item.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
-import { allows } from '../storage/data-formats.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
 import { type CompareOptions, type Difference, revocation } from './difference.ts';
@@ -37,7 +36,7 @@ interface MountRemoval {
 export async function* removedMount(
   { source, target, freed }: Removals,
   { from, to, key, isDisabled }: MountRemoval,
-  { sourceKnows, sourceHadKey, allowedFormat, nowMs }: CompareOptions,
+  { sourceKnows, sourceHadKey, nowMs }: CompareOptions,
 ): AsyncIterable<Difference> {
   const {
     namespace: { uuid: namespace },
@@ -61,7 +60,7 @@ export async function* removedMount(
         )
       : revocation(to.namespace.path, `sys/mounts/${path}`, `engine ${path}, ${event}`);
   if (!isDisabled) return yield named('moved to another path');
-  if (!isAuth && !(key && allows(allowedFormat, 'deletedItems'))) return yield named('disabled');
+  if (!isAuth && !key) return yield named('disabled');
   const disable = async (storage: StorageTransaction) => {
     const entry = storage.get(area, segments);
     const record = entry && decodeRecord<MountRecord>(entry);
@@ -113,8 +112,7 @@ export async function* removedNamespaces(
     if (!isSame && options.sourceKnows?.(revision, 'revocation') === false) continue;
     const named = (event: string) =>
       revocation('', `sys/namespaces/${path}`, `namespace ${path}, ${event}`);
-    const mayWait = options.deletesNamespaces && allows(options.allowedFormat, 'deletedItems');
-    if (!mayWait || from?.isDeleted === false) {
+    if (!options.deletesNamespaces || from?.isDeleted === false) {
       yield named('deleted with its logins');
       continue;
     }

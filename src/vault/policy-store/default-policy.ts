@@ -45,15 +45,12 @@ export function renewDefaultPoliciesAgain(storage: StorageTransaction): void {
 
 /**
  * Updates the default policy in each namespace that has an unchanged earlier version. New versions only add text at the
- * end, so the current text begins with every earlier version.
- *
- * @param isFinal whether to record that it is done, so that no later leader visits all namespaces again. This needs a
- * cluster in which every node knows that record.
+ * end, so the current text begins with every earlier version. A record says that this is done, so that no later leader
+ * visits all namespaces again.
  */
 export async function renewDefaultPolicies(
   storage: StorageAccess,
   runner: Pick<TransactionRunner, 'run'>,
-  isFinal: boolean,
 ): Promise<void> {
   using view = storage.aside().view();
   const { length } = DEFAULT_POLICY;
@@ -69,7 +66,6 @@ export async function renewDefaultPolicies(
       if (!hasCode(error, 'namespace.moving')) throw error;
     });
   }
-  if (!isFinal) return;
   await write((tx) => {
     // A reset since the view was opened is for a namespace that this pass may have missed.
     if (renewed.read(tx)?.resetAt === before?.resetAt) renewed.put(tx, { length });

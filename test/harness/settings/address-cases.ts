@@ -170,7 +170,7 @@ function dnsCases(): readonly AddressCase[] {
   const record = { zone: 'sample.example', name: '_acme-challenge.sample.example', value: 'a' };
   const zoneOf = (c: Use) => {
     const zone = c.read((mount) => zones.read(mount, record.zone));
-    const deps = { clock: systemClock, environment: {}, prepareUse: async () => {} };
+    const deps = { clock: systemClock, environment: {} };
     const { egress } = c.mount();
     const signal = new AbortController().signal;
     return zone && dnsZone({ ...deps, egress, name: record.zone, zone, signal });

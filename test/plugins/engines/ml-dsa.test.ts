@@ -4,7 +4,7 @@ import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pemBlocks, toPem } from '../../../src/formats/x509/index.ts';
-import { derInside, StrongroomError } from '../../../src/lib/index.ts';
+import { derInside } from '../../../src/lib/index.ts';
 import { pkiEngine, sshEngine, transitEngine } from '../../../src/plugins/engines/index.ts';
 import { managedKeys, noHsms } from '../../../src/vault/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
@@ -19,19 +19,10 @@ const sets = [
 type ParameterSet = (typeof sets)[number];
 
 let http: HttpVault;
-let hasOldNode = false;
 
 beforeAll(async () => {
-  const prepareUse = () =>
-    hasOldNode
-      ? Promise.reject(new StrongroomError('cluster.change-refused', 'a node is too old'))
-      : Promise.resolve();
   const managed = managedKeys(noHsms);
-  http = await startHttpVault([
-    transitEngine(managed, prepareUse),
-    pkiEngine(managed, { prepareUse }),
-    sshEngine(managed),
-  ]);
+  http = await startHttpVault([transitEngine(managed), pkiEngine(managed), sshEngine(managed)]);
   for (const type of ['transit', 'ssh']) await post(`sys/mounts/${type}`, { type });
 });
 afterAll(() => http[Symbol.asyncDispose]());
@@ -188,36 +179,4 @@ it('what ML-DSA cannot do is refused', async () => {
     ['ssh/config/ca', { private_key, public_key: 'ssh-ed25519 AAAA' }, ' 400 '],
   ] as const)
     await expect(post(path, body)).rejects.toThrow(why);
-});
-
-it('no ML-DSA key is stored in any way while a node runs an older release', async () => {
-  await post('sys/mounts/gated', { type: 'pki' });
-  const type = 'mldsa-44';
-  await post('transit/keys/source', { type, exportable: true, allow_plaintext_backup: true });
-  const backup = await get('transit/backup/source');
-  const public_key = (await get('transit/export/public-key/source?format=pem')).keys[1];
-  const pem_bundle = pemOfSeed(sets[0], Buffer.alloc(32));
-  const generated = { key_type: 'mldsa', common_name: 'CA' };
-  hasOldNode = true;
-  try {
-    for (const [path, body] of [
-      ['transit/keys/gated', { type }],
-      ['transit/keys/gated/import', { type, public_key }],
-      ['transit/restore/gated', backup],
-      ['gated/keys/generate/internal', { key_type: 'mldsa' }],
-      ['gated/root/generate/internal', generated],
-      ['gated/intermediate/generate/internal', generated],
-      ['gated/keys/import', { pem_bundle }],
-      ['gated/config/ca', { pem_bundle }],
-    ] as const)
-      await expect(post(path, body)).rejects.toThrow('a node is too old');
-    const input = text(Buffer.of(1));
-    const batch = { type, batch_input: [{ plaintext: input }] };
-    await expect(post('transit/encrypt/gated', batch)).rejects.toThrow(' 400 ');
-    await expect(get('transit/keys/gated')).rejects.toThrow(' 404 ');
-    await expect(get('gated/keys?list=true')).rejects.toThrow(' 404 ');
-    await post('transit/keys/gated', { type: 'ed25519' });
-  } finally {
-    hasOldNode = false;
-  }
 });

@@ -182,7 +182,7 @@ it('a deleted key in a deleted engine of a deleted namespace is carried into ano
   const carry = async () => {
     using from = storageOf(source.backend).view();
     using to = storageOf(target.backend).view();
-    const options = { nowMs: 0, allowedFormat: 6, meanings: ['key'] } as const;
+    const options = { nowMs: 0, meanings: ['key'] } as const;
     const found = await collected(target.vault.goingBack.differences(from, to, options));
     for (const one of found)
       await one.carry?.({

@@ -178,9 +178,7 @@ test.each([
       steps,
       steps,
       fc.oneof(fc.constant([]), steps),
-      fc.boolean(),
-      async (before, lost, after, isUpgraded) => {
-        const allowedFormat = isUpgraded ? 6 : 5;
+      async (before, lost, after) => {
         await using v = await rewindableVault(...ENGINES);
         let count = 0;
         const run = async (all: readonly (readonly [string, string])[]) => {
@@ -198,16 +196,15 @@ test.each([
         const ofSource = await run(lost);
         await v.restore();
         const ofTarget = await run(after);
-        await v.carry({ allowedFormat });
+        await v.carry();
         // If the target has no changes of its own, it must not matter that carrying has written its records.
         expect(
           await v.differences({
-            allowedFormat,
             meanings: ['key', 'mirror'],
             ...(after.length === 0 && { sourceKnows: () => true }),
           }),
         ).toEqual([]);
-        const left = await v.differences({ allowedFormat });
+        const left = await v.differences();
         expect(left.filter((line) => !ONLY_NAMED.test(line))).toEqual([]);
         const material = await materialOf(v);
         expect(material).toEqual(expect.arrayContaining([...ofSource]));

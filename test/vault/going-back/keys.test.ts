@@ -83,18 +83,6 @@ test('an exportable key of the same name exports none of the carried versions, a
   expect(warnings).toEqual([expect.stringContaining('rewrap')]);
 });
 
-test('before data format 6, a key with a twin comes back under another name', async () => {
-  await using v = await rewindableVault('transit');
-  await v.save();
-  const opens = await encrypted(v);
-  await v.restore();
-  await encrypted(v);
-  expect(await v.carry({ allowedFormat: 5 })).toEqual([
-    'key: transit key cards, version 1 as cards-restored',
-  ]);
-  expect([await opens(), await opens('cards-restored')]).toEqual([false, true]);
-});
-
 test('a key brings its mount and namespaces, under other names if their paths are taken', async () => {
   await using v = await rewindableVault();
   await v.save();

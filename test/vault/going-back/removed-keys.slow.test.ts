@@ -135,31 +135,26 @@ test.each(['transit', 'trimmed', 'root', 'engine', 'kmip'])(
   },
 );
 
-test.each([5, 6])(
-  'the present default CAs stay the defaults in data format %i',
-  async (allowedFormat) => {
-    await using v = await rewindableVault();
-    const root = await create(v, 'root');
-    await root.change?.();
-    await create(v, 'ssh');
-    await v.write('ssh/issuers/import/second', { generate_signing_key: true, key_type: 'ed25519' });
-    const replaced = await create(v, 'issuer');
-    await v.save();
-    for (const mount of ['root', 'ssh'])
-      await v.write(`${mount}/config/issuers`, { default: 'second' });
-    await replaced.remove();
-    await replaced.change?.();
-    const defaults = () =>
-      Promise.all(['root', 'ssh', 'issuer'].map((mount) => v.ask(`GET ${mount}/config/issuers`)));
-    const present = await defaults();
-    await v.restore();
-    expect(await v.carry({ allowedFormat })).toContainEqual(
-      expect.stringContaining('PKI issuer k, deleted'),
-    );
-    expect(await defaults()).toEqual(present);
-    expect(await replaced.works()).toBe(allowedFormat === 5);
-  },
-);
+test('the present default CAs stay the defaults', async () => {
+  await using v = await rewindableVault();
+  const root = await create(v, 'root');
+  await root.change?.();
+  await create(v, 'ssh');
+  await v.write('ssh/issuers/import/second', { generate_signing_key: true, key_type: 'ed25519' });
+  const replaced = await create(v, 'issuer');
+  await v.save();
+  for (const mount of ['root', 'ssh'])
+    await v.write(`${mount}/config/issuers`, { default: 'second' });
+  await replaced.remove();
+  await replaced.change?.();
+  const defaults = () =>
+    Promise.all(['root', 'ssh', 'issuer'].map((mount) => v.ask(`GET ${mount}/config/issuers`)));
+  const present = await defaults();
+  await v.restore();
+  expect(await v.carry()).toContainEqual(expect.stringContaining('PKI issuer k, deleted'));
+  expect(await defaults()).toEqual(present);
+  expect(await replaced.works()).toBe(false);
+});
 
 test('a key waits even if deletions are final, and no interruption loses or doubles it', async () => {
   await using v = await rewindableVault();
@@ -254,17 +249,14 @@ describe('a deleted namespace', () => {
     expect([await usable(v), await logsIn(v, 'people')]).toEqual([v.saved, true]);
   });
 
-  test.each([{ allowedFormat: 5 }, { deletesNamespaces: false }])(
-    'is only named with %o',
-    async (options) => {
-      await using v = await deleted();
-      await v.restore();
-      expect(await v.carry(options)).toContain(
-        'revocation: namespace team, deleted with its logins',
-      );
-      expect(await usable(v)).toEqual(v.saved);
-    },
-  );
+  test('is only named if the restore deletes no namespaces', async () => {
+    await using v = await deleted();
+    await v.restore();
+    expect(await v.carry({ deletesNamespaces: false })).toContain(
+      'revocation: namespace team, deleted with its logins',
+    );
+    expect(await usable(v)).toEqual(v.saved);
+  });
 
   test.each([false, true])('goes again with a take-back (purged: %s)', async (isPurged) => {
     await using v = await deleted({ isPurged });

@@ -47,7 +47,6 @@ export function twoStates(v: VaultFixture) {
     using view = storage.view();
     const all = {
       nowMs: v.clock.nowMs,
-      allowedFormat: 6,
       deletesNamespaces: true,
       sourceKnows: (revision: number) => revision <= restoredAt,
       isRevived: (revision: number) => revision <= revivedUpTo,
@@ -125,7 +124,7 @@ export function twoStates(v: VaultFixture) {
       assert(replaced !== undefined);
       using target = storage.view();
       const report = new RestoreReport(sight);
-      const options = { nowMs: v.clock.nowMs, allowedFormat: 6, deletesNamespaces: true };
+      const options = { nowMs: v.clock.nowMs, deletesNamespaces: true };
       await reportRemainder(goingBack, report, { source: replaced, target }, options);
       return report.groups();
     },

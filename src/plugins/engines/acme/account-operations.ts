@@ -112,7 +112,6 @@ async function configure(
     before,
     after: config,
   });
-  await deps.prepareUse('acme', c.signal);
   const { openAccount } = await import('./authority.ts');
   const account = await openAccount(
     { ...deps, egress: mount.egress },

@@ -11,7 +11,6 @@ import { systemClock } from '../../../lib/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { latestRule, namedKeyRule } from '../../../vault/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
-import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { recordKinds } from '../record-kinds.ts';
 import { accountOperations } from './account-operations.ts';
 import { certOperations } from './cert-operations.ts';
@@ -27,9 +26,8 @@ const oneInZone = { all: 4, inFolder: 1 };
 export function acmeEngine({
   clock = systemClock,
   environment = process.env,
-  prepareUse = alwaysPrepared,
-}: CloudEngineOptions & { readonly prepareUse?: PrepareUse | undefined } = {}): Plugin {
-  const deps: AcmeDeps = { clock, environment, prepareUse };
+}: CloudEngineOptions = {}): Plugin {
+  const deps: AcmeDeps = { clock, environment };
   const jobs = () => import('./renewal.ts');
   return {
     kind: 'secrets',
@@ -82,6 +80,6 @@ export function acmeEngine({
     }),
     errors: { 'acme.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     actions: ['revoke', 'renew'],
-    operations: [...accountOperations(deps), ...zoneOperations(deps), ...certOperations()],
+    operations: [...accountOperations(deps), ...zoneOperations(), ...certOperations()],
   };
 }

@@ -13,7 +13,6 @@ import {
   type WritesMount,
 } from '../../../vault/index.ts';
 import { mountField, recordNames } from '../common-fields.ts';
-import type { PrepareUse } from '../first-use.ts';
 import { certFields, configFields, credentialFields, statusFields, zoneFields } from './fields.ts';
 
 /** The numbers of the ACME engine's kinds of records. They are stored on disk, so never change them. */
@@ -33,7 +32,6 @@ export interface AcmeDeps {
   readonly clock: Clock;
   /** The environment variables in which the node's own cloud identity is found. */
   readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly prepareUse: PrepareUse;
 }
 
 /** The same for one mount. */

@@ -8,7 +8,7 @@ import {
   type Operation,
 } from '../../../vault/index.ts';
 import { credentialFields, zoneFields } from './fields.ts';
-import { type AcmeDeps, certs, zoneOf, zones } from './records.ts';
+import { certs, zoneOf, zones } from './records.ts';
 
 const allFields = { ...zoneFields, ...credentialFields } as const;
 const RECIPIENT = [
@@ -24,7 +24,7 @@ const RECIPIENT = [
   'useNodeIdentity',
 ] as const;
 
-export function zoneOperations({ prepareUse }: AcmeDeps): readonly Operation[] {
+export function zoneOperations(): readonly Operation[] {
   return [
     zones.put({
       summary: 'Sets how the vault writes records in a DNS zone. It replaces all settings',
@@ -51,7 +51,6 @@ export function zoneOperations({ prepareUse }: AcmeDeps): readonly Operation[] {
           c.mount.egress.requireIdentity(cloud, { servers: [zone.endpoint] });
           new CallerRights(c).demand(`${c.mount.path}/zones/${name}`, 'update', true);
         }
-        await prepareUse('acme', c.signal);
         return zone;
       },
     }),

@@ -31,7 +31,6 @@ const defaultKinds: readonly DatabaseKind[] = [postgresql, mysql, legacyMysql, r
 /** Issues database logins that expire, and rotates the passwords of permanent ones. */
 export function databaseEngine({
   databaseKinds = defaultKinds,
-  prepareUse,
   random = new SystemRandom(),
   countRotation,
   order = new RotationOrder([staticRoles.ordered()]),
@@ -107,7 +106,7 @@ export function databaseEngine({
     leases: { login: loginLease(databases) },
     actions: ['rotateRoot', 'sweep', 'reset', 'reload', 'login', 'rotateRole', 'takeBackRole'],
     operations: [
-      putConnection(databases, prepareUse),
+      putConnection(databases),
       ...connections.others({
         describe: describeConnection,
         delete:

@@ -12,8 +12,6 @@ export interface NewLogin extends Login {
 export interface DatabaseKind {
   /** The values of `plugin_name` that select this kind of database. */
   readonly plugins: readonly string[];
-  /** Set if some releases don't know this kind, and so could not revoke its logins. */
-  readonly feature?: 'mongodb';
   /** The connection details that this kind of database supports. */
   readonly takes: readonly (keyof Details)[];
   readonly usernames: {

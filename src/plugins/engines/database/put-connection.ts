@@ -23,7 +23,6 @@ import {
   wakeOf,
   workingLogin,
 } from '../../account-rotation/index.ts';
-import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { planFieldsOf } from '../own-key.ts';
 import { connectionCredentials, heldBy } from './connection-credentials.ts';
 import { type Details, detailFields, secretFields, settingName } from './connection-fields.ts';
@@ -93,7 +92,7 @@ const request = {
 type ConnectionRequest = MessageOf<typeof request>;
 
 /** Creates or changes a database connection. Settings that the request leaves out keep their values. */
-export function putConnection(databases: Databases, prepareUse = alwaysPrepared): Operation {
+export function putConnection(databases: Databases): Operation {
   return connections.putOutside({
     summary: "Configures a database connection, after testing the vault's credentials",
     http: {
@@ -108,7 +107,7 @@ export function putConnection(databases: Databases, prepareUse = alwaysPrepared)
     setting: { credentials: connectionCredentials(databases) },
     requestFields: request,
     defaults: { verifyConnection: true },
-    put: (c, input, name) => put(databases, c, name, input, prepareUse),
+    put: (c, input, name) => put(databases, c, name, input),
   });
 }
 
@@ -117,7 +116,6 @@ async function put(
   c: ProcedureContext,
   name: string,
   request: ConnectionRequest,
-  prepareUse: PrepareUse,
 ) {
   const { mount } = c;
   const { result: known } = await c.transact((storage) => {
@@ -165,7 +163,6 @@ async function put(
   const { login, warnings } = verifyConnection
     ? await workingLogin(check, wantedLogin, known.root)
     : await unlessOwnWorks(check, wantedLogin, known.root);
-  if (kind.feature !== undefined) await prepareUse(kind.feature, c.signal);
   const dueAtMs = await nextRotationMs(rotation, c.nowMs, c.nowMs);
   const isSame = before !== undefined && databases.isSameServer(before, target);
   const connection: Connection = {

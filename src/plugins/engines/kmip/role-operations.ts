@@ -1,7 +1,6 @@
 import type { KeyPairType } from '../../../formats/key-pairs/index.ts';
 import { invalidRequest, type Payload } from '../../../lib/index.ts';
 import {
-  allows,
   changedFields,
   changeOf,
   defineOperation,
@@ -129,11 +128,6 @@ export function roleOperations(): readonly Operation[] {
           const path = [request.scope, recordNames.check(request.role)];
           const before = roles.read(c, ...path);
           const operations = changedFlags(request, before?.operations ?? []);
-          const isUpgraded = allows(c.earlierReleases.allowedFormat, 'kmipImportExport');
-          if (!isUpgraded && (request.replaceExisting || operations.includes('operationExport')))
-            throw invalidRequest(
-              'Cannot set "operation_export" or "replace_existing" yet: run "strongroom operator finish-upgrade" first',
-            );
           const mayImport = ['operationImport', 'operationAll'].some((name) =>
             operations.includes(name),
           );

@@ -2,7 +2,6 @@ import { type Random, SystemRandom } from '../../../lib/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { grantRule } from '../../../vault/index.ts';
 import { PasswordRotator, RotationOrder, whyUnchanged } from '../../account-rotation/index.ts';
-import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { purgeSecret, replacingDamaged } from './damaged-secret.ts';
 import { diff } from './environments/diff.ts';
 import { previewPromotion } from './environments/preview-promotion.ts';
@@ -66,8 +65,6 @@ export interface KvOptions {
   readonly countRotation?: RotationDeps['count'];
   /** The order of rotations, which may include other engines; default: only secrets. */
   readonly order?: RotationOrder;
-  /** Default: there are no other nodes. */
-  readonly prepareUse?: PrepareUse | undefined;
 }
 
 /** The engine for versioned secrets, which Vault calls KV version 2. */
@@ -77,7 +74,6 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     hooks = new Hooks(noHooks),
     countRotation = () => {},
     order = new RotationOrder([orderedSecrets]),
-    prepareUse = alwaysPrepared,
   } = options;
   const rotating: RotationDeps = {
     rotator: new PasswordRotator(),
@@ -121,8 +117,8 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     importers: kvImporters,
     changesOf: pendingChanges,
     operations: boundToVersions([
-      replacingDamaged(order, put(prepareUse)),
-      namingFolders(names, patch(prepareUse)),
+      replacingDamaged(order, put),
+      namingFolders(names, patch),
       namingFolders(names, getSecret(rotating.rotator)),
       list,
       scan,
@@ -144,12 +140,12 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       promote,
       undoPromotion,
       importOperation,
-      ...linkOperations(prepareUse),
+      ...linkOperations(),
       ...rotationOperations(rotating),
     ]),
     inForce: secretsInForce,
     recognised: recognisedVersions,
-    restoredSecrets: restoredSecrets(order, prepareUse),
+    restoredSecrets: restoredSecrets(order),
     copied: syncedSecrets,
     alsoReadAt: linkingPaths,
     searching: {

@@ -6,7 +6,6 @@ import {
   type ProcedureContext,
   requesterOf,
 } from '../../../vault/index.ts';
-import type { PrepareUse } from '../first-use.ts';
 import { refused } from './errors.ts';
 import { adoptKey } from './issuers.ts';
 import { choiceOf, keyPairTypeFor } from './key-choice.ts';
@@ -36,7 +35,6 @@ export interface AuthorityKey {
 export async function authorityKey(
   c: ProcedureContext,
   request: AuthorityRequest,
-  prepare: PrepareUse,
 ): Promise<AuthorityKey> {
   const { exported, keyName } = request;
   if (exported === 'existing') {
@@ -59,7 +57,7 @@ export async function authorityKey(
   const created: NewKey = newKey(c.random, keyName, await newKeyPair(type, requesterOf(c)));
   return {
     key: softwareKey(created.pkcs8),
-    store: async (at) => (await putKey(at, created, () => prepare('mldsa', c.signal))).id,
+    store: async (at) => (await putKey(at, created)).id,
     exportedKey:
       exported === 'exported'
         ? {

@@ -94,11 +94,10 @@ function keyIn({ label, der }: PemBlock, id: string, name: string): NewKey {
 export async function storeBundle(
   at: WriteIn & { readonly nowMs: number },
   { issuers, keys }: Bundle,
-  prepare: () => Promise<void>,
 ) {
   const ofKeys = [];
   for (const key of keys) {
-    const stored = await putKey(at, key, prepare);
+    const stored = await putKey(at, key);
     await adoptKey(at, stored.id, softwareKey(key.pkcs8).publicKey);
     ofKeys.push(stored);
   }

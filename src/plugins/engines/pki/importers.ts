@@ -50,7 +50,7 @@ const key: Importer<Pem> = {
     await forget(c, 'key', (await keyFor(c, publicKey))?.id);
     takeName(c, 'key', name);
     // An import has a format that includes all types of keys.
-    await putKey(c, wanted, () => Promise.resolve());
+    await putKey(c, wanted);
     await adoptKey(c, id, publicKey);
   },
   remove: (c, id) => forget(c, 'key', id),

@@ -1,5 +1,4 @@
 import {
-  isMlDsa,
   type KeyPairType,
   type PrivateKey,
   softwareKey,
@@ -76,19 +75,15 @@ export function newKey(random: Random, name: string, pkcs8: Uint8Array): NewKey 
 
 /**
  * Stores a key unless the mount has it.
- * @param prepare is called for an ML-DSA key, which older releases can't open.
  * @returns its id.
  */
 export async function putKey(
   at: WriteIn,
   { id, name, type, pkcs8 }: NewKey,
-  prepare: () => Promise<void>,
 ): Promise<{ readonly id: string; readonly isNew: boolean }> {
   const secret = Buffer.from(pkcs8).toString('base64');
   const record = { name, type, secret };
-  const stored = await store(at, { id, record }, softwareKey(pkcs8).publicKey);
-  if (isMlDsa(type)) await prepare();
-  return stored;
+  return await store(at, { id, record }, softwareKey(pkcs8).publicKey);
 }
 
 /** Stores a reference to a key that stays in an HSM. */

@@ -1,5 +1,4 @@
 import { latestRule, type ManagedKeys, type Plugin } from '../../../vault/index.ts';
-import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { type AcmeOptions, acmeParts } from './acme/acme-deps.ts';
 import { acmeImporters } from './acme/importers.ts';
 import { certificateLease } from './certificate-lease.ts';
@@ -71,14 +70,13 @@ import { tidyOn } from './tidy/run-tidy.ts';
 export interface PkiOptions extends AcmeOptions {
   /** Lets requests name a date after their role's `max_ttl` (profile `vault-compat`). */
   readonly isLenient?: boolean;
-  readonly prepareUse?: PrepareUse | undefined;
 }
 
 /** The PKI engine, which runs certificate authorities. They may sign with the keys in HSMs of `managedKeys`. */
 export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): Plugin {
   const crlFiles = new CrlFiles();
   const acme = acmeParts(options);
-  const { isLenient, prepareUse = alwaysPrepared } = options;
+  const { isLenient } = options;
   return {
     kind: 'secrets',
     type: 'pki',
@@ -127,13 +125,13 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
       'scepPost',
     ],
     operations: [
-      generateRoot(prepareUse),
+      generateRoot,
       deleteRoot,
-      generateIntermediate(prepareUse),
+      generateIntermediate,
       crossSign,
       signIntermediate,
       signSelfIssued,
-      importBundle(prepareUse),
+      importBundle,
       importCertificates,
       issue(isLenient),
       sign(isLenient),
@@ -152,7 +150,7 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
       deleteIssuer,
       revokeIssuer,
       readIssuerJson,
-      ...keyOperations(prepareUse),
+      ...keyOperations,
       ...settingOperations,
       readCrlConfig,
       putCrlConfig,

@@ -5,7 +5,6 @@ import {
   type Plugin,
   requireUnchanged,
 } from '../../../vault/index.ts';
-import { alwaysPrepared } from '../first-use.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { keyImporter } from './importers.ts';
 import { EncryptionSampling } from './keys/encryption-count.ts';
@@ -35,7 +34,7 @@ import { verifyOperation } from './operations/verify.ts';
  *
  * @param managed keys in HSMs, which can sign and decrypt, too.
  */
-export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared): Plugin {
+export function transitEngine(managed: ManagedKeys): Plugin {
   const random = new SystemRandom();
   const sampling = new EncryptionSampling();
   return {
@@ -68,7 +67,7 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
       'restoreKey',
     ],
     operations: [
-      ...keyOperations(managed, prepareUse),
+      ...keyOperations(managed),
       ...changeOperations(managed),
       ...certificateOperations(managed),
       encryptOperation(sampling),
@@ -80,8 +79,8 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
       dataKeyOperation(sampling),
       exportOperation(),
       exportWrappedOperation(),
-      ...importOperations(prepareUse),
-      ...backupOperations(prepareUse),
+      ...importOperations,
+      ...backupOperations,
       ...settingOperations,
       ...toolOperations,
     ].map(boundToVersions),

@@ -220,7 +220,6 @@ async function begin(
   const into = { namespace: hex(namespace.uuid), path: rest.join('/') };
   const staged: Staged = plan.mount === undefined ? plan : { ...plan, into };
   await c.transact((storage) => requireFree(storage, arrival, staged));
-  await deps.controls().prepareTransfers(c.signal);
   if (plan.isSealWrapped) await core.backend.prepareSealWrap?.(c.signal);
   await c.transact(async (storage) => {
     if (isSameSecret(arrival.progress(storage)?.secret ?? '', secret)) return;

@@ -1,4 +1,3 @@
-import type { Cancellation } from '../../../lib/index.ts';
 import type { Exported, VaultCore } from '../../../vault/index.ts';
 import type { DueNamespaces } from '../indexing/due-namespaces.ts';
 
@@ -6,8 +5,6 @@ import type { DueNamespaces } from '../indexing/due-namespaces.ts';
 export interface ExportControls {
   /** Whether this is a timely answer to the challenge of `recovery.begin`, by a holder of the root key. */
   isRootProof(answer: { readonly challenge: Uint8Array; readonly proof: Uint8Array }): boolean;
-  /** Rejects a transfer unless all nodes support it. @throws StrongroomError `cluster.change-refused` */
-  readonly prepareTransfers: (signal: Cancellation) => Promise<void>;
   /** The newest format that this cluster may store. */
   readonly dataFormat: () => number;
 }

@@ -63,7 +63,6 @@ export async function beginMove(
     using view = deps.core.storage.view();
     for (const one of await namespacesOf(view, namespace)) await requireCutOver(view, one);
   }
-  await deps.controls().prepareTransfers(c.signal);
   const fresh = { id: hex(c.random.bytes(16)), top: namespace.path, recipient, address };
   const { result: id } = await c.transact(async (storage) => {
     const known = readNamespace(storage, namespace.path.split('/'))?.leaving;

@@ -13,19 +13,13 @@
  * - A wrong clock: no mark is removed while a jump of the clock is in doubt. If the clock goes back behind the time of
  *   a visit, that visit may have taken for past what is still to come, so every namespace gets its marks.
  * - A move to another cluster: a leaving namespace isn't visited, and keeps its marks and counts in case it stays.
- * - Nodes of an earlier release: nothing is stored until all are updated. Until then, every namespace is always due.
  */
 import { SEALED_SPACE, sealedRange, type Uuid } from '../../../barrier/index.ts';
 import { type Cancellation, hasCode, hex, latin1Text } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import type { Counter } from '../../../lib/telemetry/index.ts';
 import { type NamespaceRef, ROOT_NAMESPACE, type VaultCore } from '../../../vault/index.ts';
-import {
-  namespaceIds,
-  namespaceOfId,
-  namespacesWithin,
-  rootNamespace,
-} from '../../../vault/namespaces/index.ts';
+import { namespaceIds, namespaceOfId, rootNamespace } from '../../../vault/namespaces/index.ts';
 import type {
   KeyRange,
   Revision,
@@ -125,7 +119,7 @@ export class DueNamespaces implements Disposable {
   }
 
   #markForAll(tx: StorageTransaction, id: string, cause: string): void {
-    if (id === ROOT_ID || !this.#deps.backend.allowsManyNamespaces()) return;
+    if (id === ROOT_ID) return;
     for (const { name } of this.#jobs) putMark(tx, name, id, `${cause} ${tx.revision}`);
   }
 
@@ -141,20 +135,10 @@ export class DueNamespaces implements Disposable {
       this.#visits.add(1, { job: name });
       return await unlessGone(visitor(view, namespace));
     };
-    const totals = (await this.#mark(signal))
-      ? await this.#visitMarked(name, startMs, signal, ofTenant)
-      : await this.#visitAll(ofTenant);
+    await this.#mark(signal);
+    const totals = await this.#visitMarked(name, startMs, signal, ofTenant);
     using view = this.#deps.storage.view();
     return addCounts(totals, (await visitor(view, rootNamespace)).counts);
-  }
-
-  async #visitAll(visitor: TenantVisitor): Promise<Counts> {
-    let totals: Counts = {};
-    using view = this.#deps.storage.view();
-    for await (const namespace of namespacesWithin(view, rootNamespace))
-      if (namespace.path !== '')
-        totals = addCounts(totals, (await visitor(view, namespace))?.counts);
-    return totals;
   }
 
   async #visitMarked(
@@ -182,12 +166,10 @@ export class DueNamespaces implements Disposable {
     }
   }
 
-  /** Writes the marks for all changes so far. @returns false if there is no index. */
-  #mark(signal: Cancellation): Promise<boolean> {
+  /** Writes the marks for all changes so far. */
+  #mark(signal: Cancellation): Promise<void> {
     const done = this.#marking.then(async () => {
-      if (!this.#deps.backend.allowsManyNamespaces()) return false;
       while (await this.#markSome(signal));
-      return true;
     });
     this.#marking = done.catch(() => {});
     return done;

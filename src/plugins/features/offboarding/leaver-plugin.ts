@@ -1,6 +1,5 @@
 import { type EntityRecord, foldedName, putEntity } from '../../../vault/identity/index.ts';
 import {
-  allows,
   asDuty,
   CallerRights,
   type Capability,
@@ -174,7 +173,7 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
               ...describeAccess(person, held),
               ...describeOutlets(c, { ...outlets, own: paused }),
               ...inside,
-              warnings: [...inside.warnings, ...pauseWarnings(c, paused)],
+              warnings: inside.warnings,
               shutOutMs,
               tookMs,
               leasesLeft,
@@ -222,13 +221,6 @@ async function pauseAll(
 ): Promise<readonly FoundOutlet[]> {
   await inParts(c, outlets, (storage, outlet) => outlet.pause(storage));
   return outlets.map((outlet) => ({ ...outlet, isPaused: true }));
-}
-
-function pauseWarnings(c: ProcedureContext, paused: readonly FoundOutlet[]): readonly string[] {
-  if (paused.length === 0 || allows(c.earlierReleases.allowedFormat, '0.3.0')) return [];
-  return [
-    'A leader of release 0.2.1 would ignore the pause of syncs and hooks. Run "strongroom operator finish-upgrade", or remove them',
-  ];
 }
 
 async function endTokens(c: ProcedureContext, tokens: readonly TokenLocation[]): Promise<void> {

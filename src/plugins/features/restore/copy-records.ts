@@ -2,7 +2,6 @@
 import { isSealWrapped } from '../../../barrier/index.ts';
 import { hasCode } from '../../../lib/index.ts';
 import {
-  allows,
   areLoginsClosed,
   type RecordKind,
   rulesOf,
@@ -124,7 +123,7 @@ export async function* carryRevocations(
   const copy = write
     ? { storage, mount: target.mount }
     : { storage: job.source, mount: { ...source.mount, path: target.mount.path } };
-  const options = { ...job.comparing, meanings: ['revocation'], only } as const;
+  const options = { nowMs: job.context.nowMs, meanings: ['revocation'], only } as const;
   for await (const { path, what, carry } of job.goingBack.mountDifferences(
     original,
     copy,
@@ -154,7 +153,7 @@ async function* followPasswords(job: RestoreJob, { source, target, staging }: Co
   const only = (kind: number, path: readonly string[]) =>
     kinds.some(({ number }) => number === kind) &&
     [original, copy].every(({ mount }) => storage.has(mount.area(kind), path));
-  const options = { ...job.comparing, meanings: ['mirror'], only } as const;
+  const options = { nowMs: job.context.nowMs, meanings: ['mirror'], only } as const;
   for await (const { carry } of job.goingBack.mountDifferences(original, copy, options)) {
     await carry?.(staging);
     yield [];
@@ -227,10 +226,6 @@ async function* hold(job: RestoreJob, { source, target, staging, isSecond }: Cop
   const isHarmless = job.deps.exported[mount.type]?.isCopyable ?? isAuth(mount.path);
   const isForeign = job.backup.clusterId !== job.deps.core.consents.clusterId;
   const isHeld = !isHarmless && (isSecond || isForeign || heldFor(job.source, mount) !== undefined);
-  if (isHeld && !allows(job.context.earlierReleases.allowedFormat, 'heldCopies'))
-    throw refused(
-      'an earlier release would let the copy rotate passwords; run "strongroom operator finish-upgrade" first',
-    );
   if (job.selection.write)
     await staging.transact((storage) => {
       if (isHeld) beginHold(storage, target.mount, RESTORED_COPY);

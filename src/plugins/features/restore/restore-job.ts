@@ -119,11 +119,6 @@ export class RestoreJob {
     return this.selection.write ? 'restored' : 'planned';
   }
 
-  get comparing() {
-    const { nowMs, earlierReleases } = this.context;
-    return { nowMs, allowedFormat: earlierReleases.allowedFormat };
-  }
-
   /** Runs a transaction on the present state. A preview runs the same work, and discards its writes. */
   async transact<T>(work: (storage: StorageTransaction) => T | Promise<T>): Promise<T> {
     if (this.selection.write) return (await this.context.transact(work)).result;

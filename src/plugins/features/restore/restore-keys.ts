@@ -85,7 +85,7 @@ export async function* carryFromBackup(
     const from = { storage: job.source, mount: source.mount };
     const to = { storage: view, mount: target.mount };
     yield* job.goingBack.mountDifferences(from, to, {
-      ...job.comparing,
+      nowMs: job.context.nowMs,
       sourceKnows: () => false,
       only: isOfEngine,
       ...options,
@@ -132,7 +132,12 @@ export async function* carryFromOriginal(
   for await (const difference of job.goingBack.mountDifferences(
     { storage, mount: original.mount },
     { storage, mount: target.mount },
-    { ...job.comparing, meanings: ['revocation'], sourceKnows: () => false, only: isOfEngine },
+    {
+      nowMs: job.context.nowMs,
+      meanings: ['revocation'],
+      sourceKnows: () => false,
+      only: isOfEngine,
+    },
   ))
     yield [await carryOne(job, target, difference)];
 }
@@ -244,7 +249,7 @@ async function laterRestriction(
         value !== undefined && (rules.get(kind)?.describe(later, path, value).name ?? name) === name
       );
     };
-    const options = { ...job.comparing, meanings: ['revocation'], only } as const;
+    const options = { nowMs: job.context.nowMs, meanings: ['revocation'], only } as const;
     for await (const { path, what } of job.goingBack.mountDifferences(later, backup, options))
       if (path === keyPath) return what;
   }

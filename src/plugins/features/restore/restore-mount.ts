@@ -7,7 +7,6 @@ import {
   readRules,
 } from '../../../vault/identity/index.ts';
 import {
-  allows,
   decodeRecord,
   encodeRecord,
   folderSegments,
@@ -161,10 +160,6 @@ async function* createMount(
 
 /** An auth method keeps its id, which aliases name. Its earlier tokens must stay invalid nevertheless. */
 function newIncarnation(job: RestoreJob) {
-  if (!allows(job.comparing.allowedFormat, 'authIncarnations'))
-    throw refused(
-      'an earlier release would accept the revoked tokens of this auth method; run "strongroom operator finish-upgrade" first',
-    );
   return { incarnation: hex(job.context.random.bytes(INCARNATION_BYTES)) };
 }
 

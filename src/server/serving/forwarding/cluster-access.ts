@@ -1,6 +1,6 @@
 import { type Late, withTimeout } from '../../../lib/index.ts';
 import { OutageGuard } from '../../../replication/index.ts';
-import { FEATURES, type RunningVault, type VaultBackend } from '../../../vault/index.ts';
+import { type RunningVault, type VaultBackend } from '../../../vault/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import type { PeerCalls } from '../../cluster/peers/peer-exchange.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
@@ -26,7 +26,7 @@ export function clusterAccessOf(
     >
   >,
 ): ClusterAccess {
-  const { participation, identity, config, records } = parts;
+  const { participation, identity, config } = parts;
   const timeoutMs = LEADERLESS_TIMEOUTS * config.raft.electionTicks * config.raft.tickMs;
   const guard = new OutageGuard(parts, () => vault.ifSet());
   return {
@@ -63,7 +63,6 @@ export function clusterAccessOf(
       return vault.get().handle(request);
     },
     ...features,
-    allowsManyNamespaces: () => records.get(FEATURES.keyRecords.record) !== undefined,
     namespaceKeys: keyring.namespaceKeys,
   };
 }

@@ -8,8 +8,6 @@ import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Store, Transaction } from '../../../store/index.ts';
 import {
   type AuditSink,
-  FEATURES,
-  type MarkedFeature,
   noHsms,
   type Rehearse,
   type RunningVault,
@@ -17,7 +15,6 @@ import {
 import { applyTo, stageState } from '../../backups/snapshots/staged-state.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import { SystemRecords } from '../../cluster/records/system-records.ts';
-import { prepareFormat } from '../../cluster/upgrades/formats-in-use.ts';
 import { bytesForCopy, copiesFolder } from '../../machine/data-directory/state-copies.ts';
 import { Closers } from '../../machine/process/closers.ts';
 import { Gate } from '../gate.ts';
@@ -82,8 +79,6 @@ async function openCopied(
   const { seal, cluster, audit, recovery, sinks } = deps.controls;
   const commit = (transaction: Transaction) => applyTo(store, transaction);
   const records = new SystemRecords(store, commit);
-  const allow = (feature: MarkedFeature, signal: Cancellation) =>
-    prepareFormat({ records }, feature, signal);
   // A check must not create the cluster's first seal-wrap key.
   const trialKey = records.get(SEAL_WRAP_RECORD) === undefined ? random.bytes(32) : undefined;
   const gate = closers.own(
@@ -118,7 +113,6 @@ async function openCopied(
       freshen: () => Promise.resolve(),
       stateAge: () => ({ ageMs: 0, inOutage: false }),
       forward: () => Promise.reject(notRehearsed()),
-      allowsManyNamespaces: () => records.get(FEATURES.keyRecords.record) !== undefined,
       prepareSealWrap: () =>
         config.seal.slots.some(({ kind }) => kind !== 'shamir')
           ? Promise.resolve()
@@ -126,7 +120,6 @@ async function openCopied(
       namespaceKeys: gate.keyring.namespaceKeys,
     },
     hsms: noHsms,
-    prepareUse: allow,
     sinks: sinks.map(marked),
     seal,
     cluster,

@@ -2,11 +2,7 @@ import type { Clock, SecretBytes } from '../../../lib/index.ts';
 import type { ExportControls } from '../../../plugins/features/index.ts';
 import { checkRootProof, type Seal } from '../../../seal/index.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
-import {
-  allowedFormat,
-  type FormatDeps,
-  prepareFormat,
-} from '../../cluster/upgrades/formats-in-use.ts';
+import { allowedFormat, type FormatDeps } from '../../cluster/upgrades/formats-in-use.ts';
 
 /** Connects the operations `export.*` to the seal and to the other nodes. */
 export function createExportControls(
@@ -26,7 +22,6 @@ export function createExportControls(
   return {
     isRootProof: (answer) =>
       root !== undefined && checkRootProof(root, answer, deps.clock) === 'proved',
-    prepareTransfers: (signal) => prepareFormat(deps, 'transfers', signal),
     dataFormat: () => allowedFormat(deps.records),
   };
 }

@@ -1,5 +1,4 @@
 import { invalidRequest, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
-import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { CUBBYHOLE } from '../../leases/lease-store.ts';
 import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import {
@@ -42,14 +41,12 @@ const at = message('CubbyholeRequest', { path });
 const changed = message('CubbyholeChangeResponse', { revision });
 
 export interface CubbyholeDeps {
-  readonly backend: Pick<VaultBackend, 'allowsManyNamespaces'>;
   readonly storage: StorageAccess;
   readonly runner: Pick<TransactionRunner, 'run'>;
 }
 
 /** The plug-in `cubbyhole.*`: private storage for each token. Not even a root token can read another's. */
 export function cubbyholePlugin(deps: CubbyholeDeps): Plugin {
-  let isRenewedForNow = false;
   return {
     kind: 'system',
     type: 'cubbyhole',
@@ -58,16 +55,7 @@ export function cubbyholePlugin(deps: CubbyholeDeps): Plugin {
     operations: [put(), get(), list(), remove()],
     importers: { secret: importer },
     duties: [
-      {
-        name: 'default-policies',
-        async run() {
-          // A final renewal is noted in a record, which an arrival resets.
-          const isFinal = deps.backend.allowsManyNamespaces();
-          if (isRenewedForNow && !isFinal) return;
-          await renewDefaultPolicies(deps.storage, deps.runner, isFinal);
-          isRenewedForNow = true;
-        },
-      },
+      { name: 'default-policies', run: () => renewDefaultPolicies(deps.storage, deps.runner) },
     ],
   };
 }

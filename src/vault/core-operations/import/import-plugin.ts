@@ -6,7 +6,6 @@
 
 import { isUtf8 } from 'node:buffer';
 import {
-  type Cancellation,
   invalidRequest,
   isPayload,
   jsonObjectIn,
@@ -63,8 +62,6 @@ export type Rehearse = (
 export interface ImportDeps {
   readonly rehearse?: Rehearse | undefined;
   readonly plugins: () => readonly Plugin[];
-  /** Checks that all nodes can read what an import stores. @throws StrongroomError `cluster.change-refused` */
-  readonly prepare?: ((feature: 'imported', signal: Cancellation) => Promise<void>) | undefined;
   readonly wake: () => void;
   readonly backend: Pick<VaultBackend, 'prepareSealWrap'>;
 }
@@ -97,7 +94,7 @@ export function importPlugin(deps: ImportDeps): Plugin {
     actions: ['begin', 'store', 'missed', 'finish', 'cutOver', 'rehearse'],
     operations: [
       status(),
-      begin(deps),
+      begin(),
       store(deps),
       missed(),
       finish(),
@@ -141,7 +138,7 @@ function status(): Operation {
   });
 }
 
-function begin({ prepare }: ImportDeps): Operation {
+function begin(): Operation {
   return defineOperation({
     name: 'import.begin',
     summary: 'Begins to import a snapshot of another vault',
@@ -162,7 +159,6 @@ function begin({ prepare }: ImportDeps): Operation {
         if (request.source === '') throw invalidRequest('Invalid request: "source" is empty');
         const state = begun(readState(c.storage), request);
         if (request.isCheck) return { run: 0 };
-        await prepare?.('imported', c.signal);
         writeState(c.storage, state);
         return { run: state.run };
       },

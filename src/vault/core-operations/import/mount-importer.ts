@@ -20,7 +20,6 @@ import {
   systemArea,
   systemKind,
 } from '../../records/record-areas.ts';
-import { allows } from '../../storage/data-formats.ts';
 import { FIRST_DESCRIPTION } from '../bootstrap.ts';
 import { findMountOfAccessor } from '../identity/mount-of-accessor.ts';
 
@@ -86,11 +85,6 @@ export function mountImporter(deps: {
       }
       const stored = readMount(storage, namespace, named.kind, named.path);
       const [, accessorType = stored.type] = /^auth_(.+)_[\da-f]{8}$/.exec(mount.accessor) ?? [];
-      const isForeign = external !== undefined || accessorType !== stored.type;
-      if (isForeign && !allows(c.earlierReleases.allowedFormat, 'foreignMounts'))
-        throw invalidRequest(
-          'the previous release would misread it: run "strongroom operator finish-upgrade", and import again',
-        );
       const record = {
         ...stored,
         ...(accessorType !== stored.type && { accessorType }),

@@ -184,8 +184,6 @@ export interface RecordPair extends RecordAddress {
   readonly followsMoves: boolean;
   /** The name that the operator has chosen for a key. */
   readonly newName: string | undefined;
-  /** The newest data format that may be stored, for `allows`. It stays the same during a comparison. */
-  readonly allowedFormat: number;
   readonly nowMs: number;
 }
 

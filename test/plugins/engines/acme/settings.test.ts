@@ -15,9 +15,8 @@ const ofNode = { provider: 'aws', zone_id: 'Z1', use_node_identity: true };
 const azure = { provider: 'azure', subscription_id: 'a', use_node_identity: true };
 
 let v: AcmeVault;
-const used: string[] = [];
 beforeAll(async () => {
-  v = await startAcmeVault({ environment: {}, prepareUse: async (name) => void used.push(name) });
+  v = await startAcmeVault({ environment: {} });
 });
 afterAll(() => v?.[Symbol.asyncDispose]());
 
@@ -65,7 +64,6 @@ it.each([
 it('a zone never shows its credentials, and needs them again for another address', async () => {
   await expect(v.ok('POST acme/zones/Example.com', aws)).rejects.toThrow('lower case');
   await v.ok('POST acme/zones/example.com', aws);
-  expect(used).toEqual(['acme']);
   const shown = await v.ok('GET acme/zones/example.com');
   expect(shown.zone_id).toBe('Z1');
   expect(JSON.stringify([shown, v.http.vault.audit])).not.toContain(aws.secret_key);
@@ -131,7 +129,6 @@ it('an update of DNS never counts as done without a response that is signed for 
     clock: systemClock,
     egress: closedEgress.of(ROOT_NAMESPACE),
     environment: {},
-    prepareUse: async () => {},
     signal: new AbortController().signal,
   };
   const record = { zone: c.name, name: '_acme-challenge.example.com', value: 'a' };

@@ -20,7 +20,6 @@ beforeEach(async () => {
   v = await startVault({
     exportControls: {
       isRootProof: () => false,
-      prepareTransfers: () => Promise.resolve(),
       dataFormat: () => 4,
     },
   });

@@ -25,7 +25,6 @@ const start = () =>
       allowAddresses: new Networks(['127.0.0.1']),
       exportControls: {
         isRootProof: () => true,
-        prepareTransfers: () => Promise.resolve(),
         dataFormat: () => 4,
       },
     },
@@ -114,9 +113,6 @@ it('a leaving tenant keeps its counts and its mark, and stops no round', async (
   await addTenant(here, 'other');
   const move = await begin('shop');
   expect(await secretsIn(here)).toBe(2);
-  here.set.hasOlderNode = true;
-  expect(await secretsIn(here)).toBe(1);
-  here.set.hasOlderNode = false;
   await move.cancel();
   expect(await secretsIn(here)).toBe(3);
 });

@@ -81,18 +81,6 @@ it('a change that has left the history of the store is not missed', async () => 
   expect(await visited()).toEqual([]);
 });
 
-it('while an earlier release runs, all tenants are due and no index is stored', async () => {
-  v.set.hasOlderNode = true;
-  const before = v.proposals.length;
-  expect(await visited()).toEqual(['idle', 'shop']);
-  expect(await visited()).toEqual(['idle', 'shop']);
-  expect(v.proposals).toHaveLength(before);
-  expect(await ages()).toEqual({ '30d': 2 });
-  v.set.hasOlderNode = false;
-  expect(await ages()).toEqual({ '30d': 2 });
-  expect(await visited()).toEqual([]);
-});
-
 it('the secrets of a deleted tenant leave the totals, even if its deletion has left the history', async () => {
   await ages();
   await v.call('namespace.delete', { path: 'shop' });

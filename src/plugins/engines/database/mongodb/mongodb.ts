@@ -13,7 +13,6 @@ import { writeConcernOf } from './documents.ts';
 /** The database kind for MongoDB, from release 4.2. */
 export const mongodb: DatabaseKind = {
   plugins: ['mongodb-database-plugin'],
-  feature: 'mongodb',
   takes: [
     'connectionUrl',
     'writeConcern',

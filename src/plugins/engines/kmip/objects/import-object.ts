@@ -1,5 +1,5 @@
 /** Import (KMIP 1.4). Unlike Register, it takes the id, the state and the dates from the client. */
-import { allows, type WriteContext } from '../../../../vault/index.ts';
+import { type WriteContext } from '../../../../vault/index.ts';
 import { nameIn, objectTypes, states, tags } from '../protocol/constants.ts';
 import { Fields } from '../protocol/fields.ts';
 import { limits } from '../protocol/limits.ts';
@@ -13,8 +13,6 @@ import { type Call, findObject, saveObject } from './object-store.ts';
 const TYPES = Object.keys(objectTypes) as readonly (keyof typeof objectTypes)[];
 
 export async function importObject(c: WriteContext, call: Call): Promise<Item[]> {
-  if (!allows(c.earlierReleases.allowedFormat, 'kmipImportExport'))
-    refuse('OperationNotSupported', 'Import needs "strongroom operator finish-upgrade" first');
   // Object Type is a field of the request only in KMIP 2, but accepting it lets a client pass on what Export returns.
   const fields = new Fields(call.payload, [
     'UniqueIdentifier',

@@ -12,7 +12,6 @@ import {
   unlessProvedDamaged,
 } from '../../../../vault/index.ts';
 import type { RotationOrder } from '../../../account-rotation/index.ts';
-import type { PrepareUse } from '../../first-use.ts';
 import { mayPurgeDamaged, PURGED, purgeSecret } from '../damaged-secret.ts';
 import { withPresentLinks } from '../links/write-linked.ts';
 import { isDeleted, kinds, Secret, storedConfig, versionOf } from '../secret.ts';
@@ -31,17 +30,17 @@ const DENIED: SecretPlan = { state: 'hidden', refusal: 'permission denied' };
 type Present = SecretRecord | typeof DAMAGED | undefined;
 
 /** Restores a version from a backup as a new version, under the rules of a rollback. */
-export function restoredSecrets(order: RotationOrder, prepareUse: PrepareUse): RestoredSecrets {
+export function restoredSecrets(order: RotationOrder): RestoredSecrets {
   return {
     kind: kinds.metadata,
-    plan: (c, source, path) => planSecretRestore({ order, prepareUse }, c, source, path),
+    plan: (c, source, path) => planSecretRestore(order, c, source, path),
     copy: copiedRecord,
   };
 }
 
 /** See `RestoredSecrets.plan`. */
 function planSecretRestore(
-  { order, prepareUse }: { readonly order: RotationOrder; readonly prepareUse: PrepareUse },
+  order: RotationOrder,
   c: SecretContext,
   source: BackedUpSecret,
   path: string,
@@ -94,7 +93,6 @@ function planSecretRestore(
       },
       async write({ retainsAll }) {
         if (source.isBeside) original.read(stored);
-        if (content.links.size > 0) await prepareUse('links', c.signal);
         const purges = mayPurgeDamaged(c, path);
         if (purges) await purgeSecret(order, c, path);
         const { version, warnings = [] } = writeSecret(c, path, { content, cas, retainsAll });

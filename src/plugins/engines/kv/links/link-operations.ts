@@ -15,7 +15,6 @@ import {
   type WriteContext,
 } from '../../../../vault/index.ts';
 import { warningsField } from '../../common-fields.ts';
-import type { PrepareUse } from '../../first-use.ts';
 import { listRequest, listResponse, pathRequest } from '../messages.ts';
 import { kinds, Secret, writeRecord } from '../secret.ts';
 import type { SecretRecord } from '../secret-record.ts';
@@ -58,46 +57,43 @@ const permission = message('KvLinkPermission', {
   inUse: { type: 'bool', about: 'Whether the current version of that secret links to this one' },
 });
 
-export const linkOperations = (prepare: PrepareUse): readonly Operation[] => [
-  allowLink(prepare),
+export const linkOperations = (): readonly Operation[] => [
+  allowLink,
   withdrawLink,
   getLinks,
-  putPermissions(prepare),
+  putPermissions,
   getPermissions,
   deletePermissions,
   listPermissions,
 ];
 
-const allowLink = (prepare: PrepareUse): Operation =>
-  defineOperation({
-    name: 'kv.allowLink',
-    summary: 'Allows other secrets to link to this one, so that their readers get its values',
-    pathTemplate: LINKS,
-    capability: 'update',
-    addsData: true,
-    engine: 'kv',
-    request: { ...pathRequest, to, fields },
-    response: { revision },
-    run: {
-      kind: 'write',
-      async handle(c, request) {
-        const { path } = request;
-        const linking = allowable(c, path, request.to);
-        const before = permissionsOf(c, path);
-        const allowed = [...new Set(request.fields)];
-        for (const one of before)
-          if (isDeepStrictEqual(one.fields, allowed)) linking.delete(one.to);
-        const facts = { fields: allowed, allowedBy: knownName(c.caller), allowedAtMs: c.nowMs };
-        const added = [...linking].map((one) => ({ to: one, ...facts }));
-        changePermissions(c, path, before, [
-          ...before.filter((one) => !linking.has(one.to)),
-          ...added,
-        ]);
-        await prepare('links', c.signal);
-        return {};
-      },
+const allowLink = defineOperation({
+  name: 'kv.allowLink',
+  summary: 'Allows other secrets to link to this one, so that their readers get its values',
+  pathTemplate: LINKS,
+  capability: 'update',
+  addsData: true,
+  engine: 'kv',
+  request: { ...pathRequest, to, fields },
+  response: { revision },
+  run: {
+    kind: 'write',
+    handle(c, request) {
+      const { path } = request;
+      const linking = allowable(c, path, request.to);
+      const before = permissionsOf(c, path);
+      const allowed = [...new Set(request.fields)];
+      for (const one of before) if (isDeepStrictEqual(one.fields, allowed)) linking.delete(one.to);
+      const facts = { fields: allowed, allowedBy: knownName(c.caller), allowedAtMs: c.nowMs };
+      const added = [...linking].map((one) => ({ to: one, ...facts }));
+      changePermissions(c, path, before, [
+        ...before.filter((one) => !linking.has(one.to)),
+        ...added,
+      ]);
+      return {};
     },
-  });
+  },
+});
 
 const withdrawLink = defineOperation({
   name: 'kv.withdrawLink',
@@ -185,36 +181,33 @@ const atLinks =
     })),
   });
 
-const putPermissions = (prepare: PrepareUse): Operation =>
-  defineOperation({
-    ...whole,
-    name: 'kv.putLinkPermissions',
-    summary: 'Sets which secrets may link to this one, and withdraws the permission of all others',
-    capability: 'update',
-    addsData: true,
-    alsoNeeds: atLinks('update', 'delete'),
-    setting: {
-      listedBy: 'kv.listLinkPermissions',
-      alsoChangedBy: ['kv.allowLink', 'kv.withdrawLink'],
+const putPermissions = defineOperation({
+  ...whole,
+  name: 'kv.putLinkPermissions',
+  summary: 'Sets which secrets may link to this one, and withdraws the permission of all others',
+  capability: 'update',
+  addsData: true,
+  alsoNeeds: atLinks('update', 'delete'),
+  setting: {
+    listedBy: 'kv.listLinkPermissions',
+    alsoChangedBy: ['kv.allowLink', 'kv.withdrawLink'],
+  },
+  request: { ...pathRequest, permissions: allowedLinks },
+  response: { revision, warnings: warningsField },
+  run: {
+    kind: 'write',
+    handle(c, { path, permissions }) {
+      if (permissions.length === 0)
+        throw invalidRequest(
+          'Invalid request: "permissions" is empty. To withdraw all, delete this path',
+        );
+      const others = permissions.map((one) => one.to);
+      if (allowable(c, path, others).size < others.length)
+        throw invalidRequest('Invalid request: "permissions" names a secret twice');
+      return { warnings: replacePermissions(c, path, permissions) };
     },
-    request: { ...pathRequest, permissions: allowedLinks },
-    response: { revision, warnings: warningsField },
-    run: {
-      kind: 'write',
-      async handle(c, { path, permissions }) {
-        if (permissions.length === 0)
-          throw invalidRequest(
-            'Invalid request: "permissions" is empty. To withdraw all, delete this path',
-          );
-        const others = permissions.map((one) => one.to);
-        if (allowable(c, path, others).size < others.length)
-          throw invalidRequest('Invalid request: "permissions" names a secret twice');
-        const warnings = replacePermissions(c, path, permissions);
-        await prepare('links', c.signal);
-        return { warnings };
-      },
-    },
-  });
+  },
+});
 
 const getPermissions = defineOperation({
   ...whole,

@@ -30,7 +30,7 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
     run: {
       kind: 'procedure',
       async handle(context, { path }) {
-        const { mount, nowMs, caller, namespace, wrapMs, earlierReleases } = context;
+        const { mount, nowMs, caller, namespace, wrapMs } = context;
         const isDamaged = (storage: StorageTransaction) =>
           mayPurgeDamaged({ storage, mount, nowMs, caller, namespace, wrapMs }, path);
         // The newest versions are deleted last, together with the secret, so that a retry can complete an interrupted
@@ -59,7 +59,7 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
           const record = secret.record();
           if (record === undefined) return {};
           for (const version of record.versions) dropData(storage, mount, secret, version);
-          noteDeletion({ storage, mount, nowMs, caller, earlierReleases }, path, 'erased');
+          noteDeletion({ storage, mount, nowMs, caller }, path, 'erased');
           const ofLinks = deleteRecord({ storage, mount, nowMs }, path);
           if (!storage.has(mount.area(kinds.rotation), secret.metadataPath))
             return ofLinks.length === 0 ? {} : { warnings: ofLinks };

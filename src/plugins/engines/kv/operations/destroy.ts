@@ -16,8 +16,8 @@ export const destroy = defineOperation({
   run: {
     kind: 'procedure',
     async handle(context, { path, versions }) {
-      const { mount, nowMs, caller, earlierReleases } = context;
-      const c = { mount, nowMs, caller, earlierReleases };
+      const { mount, nowMs, caller } = context;
+      const c = { mount, nowMs, caller };
       const destroy = (some: readonly number[]) => (storage: StorageTransaction) =>
         changeVersions({ ...c, storage }, path, versions, 'destroy', (record, secret) =>
           record.versions.map((version) => {

@@ -7,7 +7,6 @@ import {
 } from '../../../../formats/x509/index.ts';
 import { newUuid } from '../../../../lib/index.ts';
 import { defineOperation, type Operation, revision } from '../../../../vault/index.ts';
-import type { PrepareUse } from '../../first-use.ts';
 import { authorityLife, authorityNames, ofAuthority } from '../authority-certificate.ts';
 import { authorityKey } from '../authority-key.ts';
 import { uninheritedLimits } from '../authority-limits.ts';
@@ -39,109 +38,108 @@ const exported = {
 } as const;
 const { caChain: _, beginsAtMs: __, ...rootFields } = certificateFields;
 
-export const generateRoot = (prepare: PrepareUse): Operation =>
-  defineOperation({
-    name: 'pki.generateRoot',
-    summary: 'Creates a root CA',
-    pathTemplate: '{mount}/root/generate/{exported}',
-    http: {
-      alsoAt: ['{mount}/issuers/generate/root/{exported}', '{mount}/root/rotate/{exported}'],
+export const generateRoot: Operation = defineOperation({
+  name: 'pki.generateRoot',
+  summary: 'Creates a root CA',
+  pathTemplate: '{mount}/root/generate/{exported}',
+  http: {
+    alsoAt: ['{mount}/issuers/generate/root/{exported}', '{mount}/root/rotate/{exported}'],
+  },
+  capability: 'update',
+  engine: 'pki',
+  addsData: true,
+  request: {
+    mount,
+    exported,
+    issuerName: issuerFields.issuerName,
+    ...authorityFields,
+    ...newKeyFields,
+  },
+  response: {
+    revision,
+    ...rootFields,
+    certificate: certificateWithKey,
+    ...issuerFields,
+    ...privateKeyFields,
+    warnings,
+  },
+  run: {
+    kind: 'procedure',
+    async handle(c, request) {
+      const requested = withoutEmptyTexts(request);
+      requireForm(requested);
+      const { subject, altNames } = authorityNames(requested);
+      const life = authorityLife(requested, c);
+      const { key, store, exportedKey: ofKey } = await authorityKey(c, requested);
+      const { result: stored } = await c.transact((storage) => {
+        const at = { storage, mount: c.mount };
+        return { urls: urlsConfig.current(at), previous: findIssuer(at, 'default') };
+      });
+      const { urls, previous } = stored;
+      const signature = { bits: requested.signatureBits, isPss: requested.usePss };
+      const serial = newSerial(c.random, life.notAfterMs);
+      const chosen = extensions.present([
+        ...ofAuthority(requested, requested.maxPathLength),
+        extensions.subjectKeyId(keyIdOf(key.publicKey)),
+        extensions.authorityKeyId(keyIdOf(key.publicKey)),
+        // URLs that are templates are left out of a new root, because it has no issuer id to fill in yet.
+        ...(urls.isTemplate ? [] : extensions.authorityUrls(urls)),
+        extensions.altNames(altNames, true),
+      ]);
+      const certificate = await signCertificate(
+        {
+          serial,
+          subject,
+          publicKey: key.publicKey,
+          ...life,
+          extensions: chosen,
+        },
+        { name: subject, key, signature },
+      );
+      const id = newUuid(c.random);
+      const hasUrls = urls.ocspServers.length + urls.issuingCertificates.length > 0;
+      const answer = (keyId: string, keyName: string) => ({
+        certificate: withKey(inForm(certificate, requested), requested, ofKey),
+        issuingCa: inForm(certificate, requested),
+        serial: formatSerial(serial),
+        endsAtMs: life.notAfterMs,
+        issuerId: id,
+        issuerName: requested.issuerName,
+        keyId,
+        keyName,
+        ...ofKey,
+        warnings: [
+          ...life.warnings,
+          ...uninheritedLimits(previous, chosen),
+          ...(subject.length > EMPTY_NAME_BYTES ? [] : [NO_SUBJECT]),
+          ...(hasUrls ? [] : [NO_URLS]),
+        ],
+      });
+      const { result } = await c.transact(
+        async (storage) => {
+          const at = { storage, mount: c.mount, nowMs: c.nowMs };
+          const keyId = await store(at);
+          const read = readCertificate(certificate);
+          await putIssuer(at, {
+            id,
+            name: requested.issuerName,
+            certificate: read,
+            signature: algorithmOf(key.type, signature).name,
+          });
+          storeCertificate(at, serial, {
+            certificate: certificate.toString('base64'),
+            crlId: crlIdOf(read),
+            issuedAtMs: c.nowMs,
+          });
+          return answer(keyId, readKey(at, keyId)?.record.name ?? '');
+        },
+        { answer: (response) => response },
+      );
+      await refreshCrl(c, crlIdOf(readCertificate(certificate)));
+      return result;
     },
-    capability: 'update',
-    engine: 'pki',
-    addsData: true,
-    request: {
-      mount,
-      exported,
-      issuerName: issuerFields.issuerName,
-      ...authorityFields,
-      ...newKeyFields,
-    },
-    response: {
-      revision,
-      ...rootFields,
-      certificate: certificateWithKey,
-      ...issuerFields,
-      ...privateKeyFields,
-      warnings,
-    },
-    run: {
-      kind: 'procedure',
-      async handle(c, request) {
-        const requested = withoutEmptyTexts(request);
-        requireForm(requested);
-        const { subject, altNames } = authorityNames(requested);
-        const life = authorityLife(requested, c);
-        const { key, store, exportedKey: ofKey } = await authorityKey(c, requested, prepare);
-        const { result: stored } = await c.transact((storage) => {
-          const at = { storage, mount: c.mount };
-          return { urls: urlsConfig.current(at), previous: findIssuer(at, 'default') };
-        });
-        const { urls, previous } = stored;
-        const signature = { bits: requested.signatureBits, isPss: requested.usePss };
-        const serial = newSerial(c.random, life.notAfterMs);
-        const chosen = extensions.present([
-          ...ofAuthority(requested, requested.maxPathLength),
-          extensions.subjectKeyId(keyIdOf(key.publicKey)),
-          extensions.authorityKeyId(keyIdOf(key.publicKey)),
-          // URLs that are templates are left out of a new root, because it has no issuer id to fill in yet.
-          ...(urls.isTemplate ? [] : extensions.authorityUrls(urls)),
-          extensions.altNames(altNames, true),
-        ]);
-        const certificate = await signCertificate(
-          {
-            serial,
-            subject,
-            publicKey: key.publicKey,
-            ...life,
-            extensions: chosen,
-          },
-          { name: subject, key, signature },
-        );
-        const id = newUuid(c.random);
-        const hasUrls = urls.ocspServers.length + urls.issuingCertificates.length > 0;
-        const answer = (keyId: string, keyName: string) => ({
-          certificate: withKey(inForm(certificate, requested), requested, ofKey),
-          issuingCa: inForm(certificate, requested),
-          serial: formatSerial(serial),
-          endsAtMs: life.notAfterMs,
-          issuerId: id,
-          issuerName: requested.issuerName,
-          keyId,
-          keyName,
-          ...ofKey,
-          warnings: [
-            ...life.warnings,
-            ...uninheritedLimits(previous, chosen),
-            ...(subject.length > EMPTY_NAME_BYTES ? [] : [NO_SUBJECT]),
-            ...(hasUrls ? [] : [NO_URLS]),
-          ],
-        });
-        const { result } = await c.transact(
-          async (storage) => {
-            const at = { storage, mount: c.mount, nowMs: c.nowMs };
-            const keyId = await store(at);
-            const read = readCertificate(certificate);
-            await putIssuer(at, {
-              id,
-              name: requested.issuerName,
-              certificate: read,
-              signature: algorithmOf(key.type, signature).name,
-            });
-            storeCertificate(at, serial, {
-              certificate: certificate.toString('base64'),
-              crlId: crlIdOf(read),
-              issuedAtMs: c.nowMs,
-            });
-            return answer(keyId, readKey(at, keyId)?.record.name ?? '');
-          },
-          { answer: (response) => response },
-        );
-        await refreshCrl(c, crlIdOf(readCertificate(certificate)));
-        return result;
-      },
-    },
-  });
+  },
+});
 
 const NO_SUBJECT =
   'The CA has no name, so many programs will reject the certificates that it issues. Set common_name';

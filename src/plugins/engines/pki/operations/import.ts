@@ -1,5 +1,4 @@
 import { defineOperation, type Operation, revision } from '../../../../vault/index.ts';
-import { alwaysPrepared, type PrepareUse } from '../../first-use.ts';
 import { refused } from '../errors.ts';
 import { readBundle, storeBundle } from '../import-bundle.ts';
 import { type Issuer, requireIssuer } from '../issuers.ts';
@@ -24,7 +23,6 @@ function importing(
     readonly http?: { readonly alsoAt: readonly string[] };
   },
   mayHaveKeys: boolean,
-  prepare = alwaysPrepared,
 ): Operation {
   return defineOperation({
     ...face,
@@ -49,7 +47,7 @@ function importing(
         const { result } = await c.transact(
           async (storage) => {
             const at = { storage, mount: c.mount, nowMs: c.nowMs };
-            const stored = await storeBundle(at, bundle, () => prepare('mldsa', c.signal));
+            const stored = await storeBundle(at, bundle);
             return {
               ...stored,
               warnings: stored.importedIssuers.flatMap((id) =>
@@ -77,17 +75,15 @@ function warningsOf({ id, record, certificate }: Issuer, nowMs: number): readonl
   ].filter((warning) => warning !== false);
 }
 
-export const importBundle = (prepare: PrepareUse): Operation =>
-  importing(
-    {
-      name: 'pki.importBundle',
-      summary: 'Imports CAs with their keys',
-      pathTemplate: '{mount}/issuers/import/bundle',
-      http: { alsoAt: ['{mount}/config/ca'] },
-    },
-    true,
-    prepare,
-  );
+export const importBundle: Operation = importing(
+  {
+    name: 'pki.importBundle',
+    summary: 'Imports CAs with their keys',
+    pathTemplate: '{mount}/issuers/import/bundle',
+    http: { alsoAt: ['{mount}/config/ca'] },
+  },
+  true,
+);
 
 export const importCertificates: Operation = importing(
   {

@@ -17,7 +17,6 @@ import {
   type ProcedureContext,
   revision,
 } from '../../../../vault/index.ts';
-import { alwaysPrepared, type PrepareUse } from '../../first-use.ts';
 import {
   authorityLife,
   authorityNames,
@@ -57,36 +56,35 @@ import { issuing } from './issue.ts';
 
 const { ttlMs: _, notBefore: __, notAfter: ___, ...requestFields } = authorityFields;
 
-export const generateIntermediate = (prepare: PrepareUse): Operation =>
-  defineOperation({
-    name: 'pki.generateIntermediate',
-    summary: 'Creates a key and a signing request (CSR) for an intermediate CA',
-    pathTemplate: '{mount}/intermediate/generate/{exported}',
-    http: { alsoAt: ['{mount}/issuers/generate/intermediate/{exported}'] },
-    capability: 'update',
-    engine: 'pki',
-    addsData: true,
-    request: {
-      mount,
-      exported: {
-        type: 'string',
-        max: 16,
-        about:
-          '"internal": the key never leaves the vault; "exported": it is returned once; "existing": see keyRef; "kms": it is in an HSM, see managedKeyName',
-      },
-      addBasicConstraints: { type: 'bool', about: 'Say in the request that it is for a CA' },
-      ...requestFields,
-      ...newKeyFields,
+export const generateIntermediate: Operation = defineOperation({
+  name: 'pki.generateIntermediate',
+  summary: 'Creates a key and a signing request (CSR) for an intermediate CA',
+  pathTemplate: '{mount}/intermediate/generate/{exported}',
+  http: { alsoAt: ['{mount}/issuers/generate/intermediate/{exported}'] },
+  capability: 'update',
+  engine: 'pki',
+  addsData: true,
+  request: {
+    mount,
+    exported: {
+      type: 'string',
+      max: 16,
+      about:
+        '"internal": the key never leaves the vault; "exported": it is returned once; "existing": see keyRef; "kms": it is in an HSM, see managedKeyName',
     },
-    response: {
-      revision,
-      csr: { type: 'string', sensitive: true, about: 'The signing request or bundle, in PEM' },
-      keyId: issuerFields.keyId,
-      ...privateKeyFields,
-      warnings,
-    },
-    run: { kind: 'procedure', handle: (c, request) => requestFor(c, request, prepare) },
-  });
+    addBasicConstraints: { type: 'bool', about: 'Say in the request that it is for a CA' },
+    ...requestFields,
+    ...newKeyFields,
+  },
+  response: {
+    revision,
+    csr: { type: 'string', sensitive: true, about: 'The signing request or bundle, in PEM' },
+    keyId: issuerFields.keyId,
+    ...privateKeyFields,
+    warnings,
+  },
+  run: { kind: 'procedure', handle: requestFor },
+});
 
 export const crossSign: Operation = defineOperation({
   name: 'pki.crossSign',
@@ -110,7 +108,7 @@ export const crossSign: Operation = defineOperation({
     kind: 'procedure',
     async handle(c, request) {
       const existing = { ...request, exported: 'existing' };
-      const created = await requestFor(c, existing, alwaysPrepared);
+      const created = await requestFor(c, existing);
       return { csr: created.csr, keyId: created.keyId, warnings: created.warnings };
     },
   },
@@ -121,7 +119,7 @@ type IntermediateRequest = MessageOf<typeof requestFields & typeof newKeyFields>
   readonly addBasicConstraints: boolean;
 };
 
-async function requestFor(c: ProcedureContext, fields: IntermediateRequest, prepare: PrepareUse) {
+async function requestFor(c: ProcedureContext, fields: IntermediateRequest) {
   const requested = withoutEmptyTexts(fields);
   requireForm(requested);
   const { subject, altNames } = authorityNames({
@@ -130,7 +128,7 @@ async function requestFor(c: ProcedureContext, fields: IntermediateRequest, prep
     notBefore: '',
     notAfter: '',
   });
-  const { key, store, exportedKey } = await authorityKey(c, requested, prepare);
+  const { key, store, exportedKey } = await authorityKey(c, requested);
   const wanted = extensions.present([
     extensions.altNames(altNames, true),
     requested.addBasicConstraints || requested.maxPathLength !== undefined

@@ -9,7 +9,6 @@ import {
   pageOf,
   revision,
 } from '../../../../vault/index.ts';
-import type { PrepareUse } from '../../first-use.ts';
 import { authorityKey } from '../authority-key.ts';
 import { refused } from '../errors.ts';
 import { importKey } from '../import-bundle.ts';
@@ -40,7 +39,7 @@ const keyFields = {
   keyType: text('"rsa", "ec", "ed25519" or "mldsa"'),
 } as const;
 
-export const keyOperations = (prepare: PrepareUse): readonly Operation[] => [
+export const keyOperations: readonly Operation[] = [
   defineOperation({
     name: 'pki.listKeys',
     summary: 'Lists the keys of the mount',
@@ -156,7 +155,7 @@ export const keyOperations = (prepare: PrepareUse): readonly Operation[] => [
       async handle(c, request) {
         if (request.exported === 'existing')
           throw refused('The key must be internal, exported or kms');
-        const { key, store, exportedKey } = await authorityKey(c, request, prepare);
+        const { key, store, exportedKey } = await authorityKey(c, request);
         const answer = (keyId: string) => ({
           keyId,
           keyName: request.keyName,
@@ -190,7 +189,7 @@ export const keyOperations = (prepare: PrepareUse): readonly Operation[] => [
         const { result } = await c.transact(
           async (storage) => {
             const at = { storage, mount: c.mount, nowMs: c.nowMs };
-            const { id } = await putKey(at, imported, () => prepare('mldsa', c.signal));
+            const { id } = await putKey(at, imported);
             const { record, key } = requireKey(at, id);
             await adoptKey(at, id, key.publicKey);
             return { keyId: id, keyName: record.name, keyType: choiceOf(record.type).keyType };

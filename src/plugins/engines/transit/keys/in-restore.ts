@@ -5,7 +5,6 @@
  */
 import { SystemRandom } from '../../../../lib/index.ts';
 import {
-  allows,
   type CarryContext,
   type Change,
   DAMAGED,
@@ -93,11 +92,7 @@ function missingVersion(pair: RecordPair): Change | undefined {
   const name = firstName(wanted, (candidate) => {
     const key = keyIn(pair.target, candidate);
     if (key === undefined || isIn(key) || isContinued(source, key, number)) return true;
-    return (
-      allows(pair.allowedFormat, 'mergedKeyVersions') &&
-      candidate === source.name &&
-      canBeTwins(source, key, number)
-    );
+    return candidate === source.name && canBeTwins(source, key, number);
   });
   const target = keyIn(pair.target, name);
   if (isIn(target)) return undefined;
@@ -157,16 +152,13 @@ function oldest(source: StoredKey, number: number): number | undefined {
 
 async function addVersion(
   c: CarryContext,
-  { nowMs, allowedFormat }: RecordPair,
+  { nowMs }: RecordPair,
   { source, target }: Readonly<Record<'source' | 'target', StoredKey>>,
   number: number,
   version: VersionRecord,
 ): Promise<void> {
   const { record, name } = target;
-  const isRetired =
-    allows(allowedFormat, 'mergedKeyVersions') &&
-    number < source.record.minDecryption &&
-    number >= record.minDecryption;
+  const isRetired = number < source.record.minDecryption && number >= record.minDecryption;
   const carried = isRetired ? { ...version, isRetired } : version;
   const main =
     target.version(number) ??
@@ -248,9 +240,7 @@ function stricterSettings(pair: RecordPair): Change | undefined {
   const { record } = target;
   // The oldest version tells, because the newest may have been carried into another key of the same name.
   const first = Math.max(source.record.minAvailable ?? 1, record.minAvailable ?? 1);
-  const isMerged =
-    isContinued(source, target, first) ||
-    (allows(pair.allowedFormat, 'mergedKeyVersions') && canBeTwins(source, target, first));
+  const isMerged = isContinued(source, target, first) || canBeTwins(source, target, first);
   const isSameKey = isMerged && agreeOn(source, target, first) !== false;
   const minDecryption = raisedMinimum(source, target);
   const { minEncryption = 0, isDeleted, mayDelete } = isSameKey ? source.record : record;

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isMlDsa } from '../../../../formats/key-pairs/index.ts';
 import {
   defineOperation,
   type Operation,
@@ -10,7 +9,6 @@ import {
   type StorageView,
 } from '../../../../vault/index.ts';
 import { warningsField } from '../../common-fields.ts';
-import type { PrepareUse } from '../../first-use.ts';
 import { backupText, omissionOf } from '../keys/backup.ts';
 import { invalid, refused, unknownKey } from '../keys/faults.ts';
 import {
@@ -38,7 +36,7 @@ const backup = {
   about: 'The key with all of its versions, in plain text',
 } as const;
 
-export const backupOperations = (prepare: PrepareUse): readonly Operation[] => [
+export const backupOperations: readonly Operation[] = [
   defineOperation({
     name: 'transit.backUpKey',
     summary: 'Returns a plaintext backup of a key, if this is allowed',
@@ -107,7 +105,6 @@ export const backupOperations = (prepare: PrepareUse): readonly Operation[] => [
         const { key, versions, name: before } = await keyOfBackup(request.backup);
         // The name in a backup may be anything, so it is checked like one in a request.
         const name = keys.spelled(request.name || before);
-        if (isMlDsa(key.type)) await prepare('mldsa', c.signal);
         const first = key.latest - versions.length + 1;
         for (let at = 0; at < versions.length; at += AT_ONCE) {
           const isLast = at + AT_ONCE >= versions.length;

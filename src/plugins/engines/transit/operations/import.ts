@@ -6,7 +6,6 @@ import {
   revision,
   type WriteContext,
 } from '../../../../vault/index.ts';
-import type { PrepareUse } from '../../first-use.ts';
 import { invalid, refused, unknownKey } from '../keys/faults.ts';
 import {
   type KeyRecord,
@@ -49,7 +48,7 @@ interface KeyMaterial {
   readonly hashFunction: string;
 }
 
-export const importOperations = (prepare: PrepareUse): readonly Operation[] => [
+export const importOperations: readonly Operation[] = [
   defineOperation({
     name: 'transit.getWrappingKey',
     summary: 'Returns the public key for wrapping imports, and creates it the first time',
@@ -95,7 +94,6 @@ export const importOperations = (prepare: PrepareUse): readonly Operation[] => [
         const imported = await importedMaterial(c, key, request);
         const keyBytes = key.type === 'hmac' ? { keyBytes: bytesIn(imported) } : {};
         addVersion(c, name, { ...key, ...keyBytes }, imported);
-        if (isMlDsa(key.type)) await prepare('mldsa', c.signal);
         return {};
       },
     },

@@ -1,4 +1,3 @@
-import { isMlDsa } from '../../../../formats/key-pairs/index.ts';
 import {
   defineOperation,
   eachAlone,
@@ -8,7 +7,6 @@ import {
   type Operation,
   type WriteContext,
 } from '../../../../vault/index.ts';
-import type { PrepareUse } from '../../first-use.ts';
 import { describeChangedKey, describeKey, keyResponse } from '../keys/describe-key.ts';
 import { refused } from '../keys/faults.ts';
 import { KEY, type KeyRecord, VERSION, writeKey } from '../keys/key-record.ts';
@@ -28,11 +26,11 @@ export const keys = new NamedRecords<KeyRecord>({
   setting: false,
 });
 
-export function keyOperations(managed: ManagedKeys, prepare: PrepareUse): readonly Operation[] {
-  return [create(managed, prepare), read(), keys.list({}), remove()];
+export function keyOperations(managed: ManagedKeys): readonly Operation[] {
+  return [create(managed), read(), keys.list({}), remove()];
 }
 
-function create(managed: ManagedKeys, prepare: PrepareUse): Operation {
+function create(managed: ManagedKeys): Operation {
   return defineOperation({
     name: 'transit.createKey',
     summary: 'Creates a key, if none with this name exists',
@@ -62,7 +60,6 @@ function create(managed: ManagedKeys, prepare: PrepareUse): Operation {
             request.type === MANAGED
               ? addManagedKey(c, managed, name, request)
               : await addKey(c, name, newKeyRecord(request, request.keySize));
-          if (isMlDsa(key.type)) await prepare('mldsa', c.signal);
           return await describeChangedKey(c, name, key);
         }
         const warnings = [`key ${name} already existed, and is unchanged`];
