@@ -3,7 +3,6 @@ import { type Barrier, SEALED_SPACE } from '../../src/barrier/index.ts';
 import { type Clock, invariant } from '../../src/lib/index.ts';
 import type { RestoreSources } from '../../src/plugins/features/index.ts';
 import type { Store, View } from '../../src/store/index.ts';
-import { EarlierReleases } from '../../src/vault/index.ts';
 
 /** Backups for a vault without a seal. Each is an open view of its store, and its file has only its number. */
 export class KeptBackups implements RestoreSources {
@@ -49,7 +48,6 @@ export class KeptBackups implements RestoreSources {
       typeof source === 'string' ? Uint8Array.of(Number(source)) : await buffer(source),
     ),
     identity: {},
-    earlierReleases: new EarlierReleases(this.#store),
     clusterId: 'c',
     warnings: [],
     [Symbol.asyncDispose]: () => Promise.resolve(),

@@ -8,7 +8,6 @@ import { clusterChecks } from './cluster-checks.ts';
 import { compromiseCheck } from './compromise-check.ts';
 import { dualControlCheck, sharesCheck } from './custodian-checks.ts';
 import { overdueCheck } from './deletion-checks.ts';
-import { earlierMeaningsCheck } from './earlier-meanings-check.ts';
 import { Facts } from './facts.ts';
 import { importedWrapCheck } from './imported-wrap-check.ts';
 import { kmipCheck, kmipPortsCheck } from './kmip-check.ts';
@@ -43,7 +42,6 @@ export const checks: readonly Check[] = [
   importedWrapCheck,
   apiCertificateCheck,
   ...accessChecks,
-  earlierMeaningsCheck,
 ];
 
 export interface Result extends Pick<Check, 'id' | 'fromDay' | 'about' | 'why'> {

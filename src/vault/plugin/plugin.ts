@@ -2,7 +2,6 @@ import type { Uuid } from '../../barrier/index.ts';
 import type { ErrorTraits } from '../../lib/index.ts';
 import type { ManagedKeys } from '../records/managed-keys.ts';
 import type { MountRef } from '../records/mount-record.ts';
-import type { EarlierReleases } from '../storage/earlier-releases.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { DeclaredKeys } from './hooks/declared-keys.ts';
 import type { DutyContext, EndedContext } from './hooks/duty-context.ts';
@@ -77,17 +76,6 @@ export interface RecordKind {
   readonly exportedTo?: 'all' | 'archive' | undefined;
   /** For records that decide what a login gets: the policies in the record. */
   policiesOf?(value: Uint8Array): readonly string[];
-  /** For records whose meaning depends on the release that wrote them. */
-  readonly unmarked?: {
-    /** The setting that releases read differently, if the record uses it without saying what it means. */
-    affectedSetting(
-      c: { readonly storage: StorageView; readonly mount: MountRef },
-      name: string,
-      value: Uint8Array,
-    ): Promise<string | undefined>;
-    /** The record with its meaning written out, for another cluster. */
-    marked(value: Uint8Array, earlier: EarlierReleases): Uint8Array;
-  };
 
   /** The record grants access, and ends when the person who created it (`madeBy`) is offboarded. */
   readonly endsWithMaker?: boolean;

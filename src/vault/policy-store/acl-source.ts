@@ -38,7 +38,7 @@ type CachedPolicy = readonly PolicyRule[] | PolicyRecord;
 type MountsOf = (namespace: NamespaceRef) => FindMount;
 type Edit = (name: string, rules: readonly PolicyRule[]) => readonly PolicyRule[];
 
-/** The hash of each policy's stored record, and the release whose meaning it has. */
+/** The hash of each policy's stored record. */
 const fingerprints = new WeakMap<CachedPolicy, string>();
 
 interface Compiled {
@@ -202,7 +202,7 @@ export class AclSource {
   }
 
   #isCurrent(namespace: NamespaceRef, { parts }: PolicySet): boolean {
-    const kind = policyKind(namespace, this.#records);
+    const kind = policyKind(namespace);
     return parts.every(({ name, source }) => isSamePolicy(this.#read(kind, name), source));
   }
 
@@ -301,7 +301,7 @@ export class AclSource {
   }
 
   *#buildSet({ namespace, names }: Holder): Steps<PolicySet> {
-    const kind = policyKind(namespace, this.#records);
+    const kind = policyKind(namespace);
     const parts = [];
     for (const name of names) {
       const source = this.#read(kind, name);
@@ -331,9 +331,7 @@ export class AclSource {
     const known = source && this.#compiled.get(source);
     if (known !== undefined && this.#hasMounts(known.mountsVersion)) return known;
     const stored =
-      source !== undefined && 'text' in source
-        ? yield* rulesInSteps(source, this.#records.earlierReleases)
-        : (source ?? []);
+      source !== undefined && 'text' in source ? yield* rulesInSteps(source) : (source ?? []);
     const rules = this.#edit?.(name, stored) ?? stored;
     const uses = known?.uses ?? (yield* usesOfPolicy(namespace, name, rules));
     const denies = rules.some(({ capabilities }) => capabilities.includes('deny'));
@@ -415,10 +413,7 @@ function isSamePolicy(one: CachedPolicy | undefined, other: CachedPolicy | undef
   return fingerprint !== undefined && fingerprint === (other && fingerprints.get(other));
 }
 
-function policyKind(
-  namespace: NamespaceRef,
-  { earlierReleases }: RecordCache,
-): RecordKind<CachedPolicy> {
+function policyKind(namespace: NamespaceRef): RecordKind<CachedPolicy> {
   return {
     prefix: `policy:${hex(namespace.uuid)}:`,
     // Tokens can name policies that don't exist yet. Caching their absence is safe, because only callers who may create
@@ -433,9 +428,8 @@ function policyKind(
     }),
     decode(bytes) {
       const record = storedPolicies.decode(bytes);
-      const policy = needsParsing(record) ? record : rulesOf(record, earlierReleases);
-      const meaning = record.releases === undefined ? earlierReleases.ofUnmarked : '';
-      fingerprints.set(policy, `${hex(sha256(bytes))} ${meaning}`);
+      const policy = needsParsing(record) ? record : rulesOf(record);
+      fingerprints.set(policy, hex(sha256(bytes)));
       return policy;
     },
   };

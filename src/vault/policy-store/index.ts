@@ -8,7 +8,6 @@ export {
 export { policies } from './policy-operations.ts';
 export { policyScope } from './policy-scope.ts';
 export { type ProposedPolicy, proposedPolicy } from './proposed-policy.ts';
-export { ReleaseDifferences } from './release-differences.ts';
 export { markedPolicy, needsParsing, rulesInSteps, UNSTORED_RULES } from './stored-rules.ts';
 export { DAY_MS, usesOf, usesRecordedSince } from './stored-uses.ts';
 export { STORED_BYTES_MAX } from './write-policy.ts';

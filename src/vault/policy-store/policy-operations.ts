@@ -149,7 +149,7 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
           const wanted = { ...request, name: own, writtenBy: nameOf(c.caller) };
           const written = await inSlices(writePolicy(c, wanted, read), requesterOf(c));
           const scope = await policyScope(all(), c.storage, c.namespace);
-          const warnings = await inSlices(warningsOf(c, written, scope), requesterOf(c));
+          const warnings = await inSlices(warningsOf(written, scope), requesterOf(c));
           return { version: written.version, warnings: [...ofDamage, ...warnings] };
         },
       },

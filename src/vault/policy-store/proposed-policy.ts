@@ -32,13 +32,10 @@ export function* proposedPolicy(
     throw isProtected(isDeletion ? 'deleted' : 'written');
   const stored = policies.read(c, name);
   const versions = versionsOf(c, name, stored);
-  const before = stored === undefined ? [] : yield* rulesInSteps(stored, c.earlierReleases);
+  const before = stored === undefined ? [] : yield* rulesInSteps(stored);
   const after = isDeletion
     ? (unstoredPolicy(name)?.rules ?? [])
-    : yield* rulesInSteps(
-        yield* recordOf(text, stored, versions, c.earlierReleases),
-        c.earlierReleases,
-      );
+    : yield* rulesInSteps(yield* recordOf(text, stored, versions));
   const textsBefore = yield* mapInSteps(before, (rule) => JSON.stringify(rule));
   const textsAfter = yield* mapInSteps(after, (rule) => JSON.stringify(rule));
   return {

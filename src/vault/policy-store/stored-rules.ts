@@ -3,9 +3,8 @@ import { atOnce, eachInSteps, mapInSteps, type Steps } from '../../lib/index.ts'
 import { limitsUnnamed } from '../policy/parameters.ts';
 import { parsePolicyInSteps } from '../policy/parse-policy.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
-import { declaredRelease, hasLimits, listsSecretFields } from '../policy/rule-limits.ts';
+import { declaredRelease, hasLimits } from '../policy/rule-limits.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
-import type { EarlierReleases } from '../storage/earlier-releases.ts';
 import type { PolicyVersion } from './policy-history.ts';
 
 /**
@@ -20,23 +19,19 @@ export function needsParsing({ rules }: PolicyRecord): boolean {
   return rules.some((rule) => rule.wrappedOnly === true && rule.wrapping === undefined);
 }
 
-export function rulesOf(record: PolicyRecord, earlier: EarlierReleases): readonly PolicyRule[] {
-  return atOnce(rulesInSteps(record, earlier));
+export function rulesOf(record: PolicyRecord): readonly PolicyRule[] {
+  return atOnce(rulesInSteps(record));
 }
 
-export function* rulesInSteps(
-  record: PolicyRecord,
-  earlier: EarlierReleases,
-): Steps<readonly PolicyRule[]> {
+export function* rulesInSteps(record: PolicyRecord): Steps<readonly PolicyRule[]> {
   const rules = needsParsing(record) ? yield* parsePolicyInSteps(record.text) : record.rules;
   if (!rules.some(hasLimits)) return rules;
   const declared = declaredRelease(record.text);
-  const marks = new Map(
-    record.releases ?? rules.filter(listsSecretFields).map(({ path }) => [path, '0.2.1'] as const),
-  );
-  const inferred = record.releases ? undefined : earlier.ofUnmarked;
+  const marks = new Map(record.releases);
+  // The migration has marked the policies of 0.2.0, and every release after 0.2.1 marks its own.
+  const unmarked = record.releases ? undefined : '0.2.1';
   return yield* mapInSteps(rules, (rule) => {
-    const release = declared ?? marks.get(rule.path) ?? inferred;
+    const release = declared ?? marks.get(rule.path) ?? unmarked;
     return release !== undefined && hasLimits(rule) ? { ...rule, release } : rule;
   });
 }
@@ -46,17 +41,12 @@ export function* recordOf(
   text: string,
   before: PolicyRecord | undefined,
   versions: readonly PolicyVersion[],
-  earlier: EarlierReleases,
 ): Steps<PolicyRecord> {
   const rules = yield* parsePolicyInSteps(text);
   const same = versions.findLast((version) => version.text === text);
-  if (same)
-    return markedPolicy(
-      { text, rules, ...(same.releases && { releases: same.releases }) },
-      earlier,
-    );
+  if (same) return markedPolicy({ text, rules, ...(same.releases && { releases: same.releases }) });
   const has = yield* disputesByPath(rules);
-  const previous = before && has.size > 0 ? yield* rulesInSteps(before, earlier) : [];
+  const previous = before && has.size > 0 ? yield* rulesInSteps(before) : [];
   const had = yield* disputesByPath(previous);
   const retained = previous.filter(({ path, release }) => {
     const disputes = has.get(path);
@@ -72,9 +62,9 @@ export function* recordOf(
   return { text, rules, releases: marksOf(retained) };
 }
 
-/** Writes out what a policy means, so that it no longer depends on the cluster. */
-export function markedPolicy(record: PolicyRecord, earlier: EarlierReleases): PolicyRecord {
-  return { ...record, releases: record.releases ?? marksOf(rulesOf(record, earlier)) };
+/** Writes out what a policy without marks means. */
+export function markedPolicy(record: PolicyRecord): PolicyRecord {
+  return { ...record, releases: record.releases ?? marksOf(rulesOf(record)) };
 }
 
 function marksOf(rules: readonly PolicyRule[]) {

@@ -43,7 +43,7 @@ export function* writePolicy(
   yield;
   const versions = versionsOf(c, name, before);
   yield;
-  const parsed = yield* recordOf(text, before, versions, c.earlierReleases);
+  const parsed = yield* recordOf(text, before, versions);
   const wasRequired = before?.casRequired === true;
   checkAndSet(currentVersion(versions), cas, wasRequired || casRequired === true);
   const record = yield* fittingRecord(parsed, before, Math.floor(c.nowMs / DAY_MS));
@@ -91,11 +91,10 @@ function* fittingRecord(
 
 /** Warnings for the author of a policy that was written. */
 export function* warningsOf(
-  { earlierReleases }: WriteContext,
   { parsed }: WrittenPolicy,
   scope: PolicyScope,
 ): Steps<readonly string[]> {
-  const rules = yield* rulesInSteps(parsed, earlierReleases);
+  const rules = yield* rulesInSteps(parsed);
   return [
     ...(yield* lostRules(rules, scope)),
     ...(yield* failedTests(parsed.text, parsed.rules, scope)),

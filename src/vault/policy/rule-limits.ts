@@ -10,13 +10,6 @@ import type { ParameterRules, PolicyRule, RuleRelease } from './policy-rule.ts';
 /** The names that a rule for KV can have without meaning a field of a secret. */
 const KV_PARAMETER =
   /^(?:\*|data|cas|options|versions|max_versions|cas_required|custom_metadata|delete_version_after(?:_ms)?)$/;
-/** Further names that a rule for 0.2.0 had reason to list beside `data`. */
-const PROTOCOL_PARAMETER =
-  /^(?:path|mount|version|overwrite|(?:replace_)?links|from|to|secrets|body|type|ttl(?:_ms)?)$/;
-/** A rule with such a parameter or path is also for other operations, whose parameters it must list. */
-const OTHER_ENGINE_PARAMETER =
-  /^(?:plaintext|ciphertext|(?:batch_)?input|common_name|csr|valid_principals|(?:token_)?policies|lease_id|increment)$/;
-const WIDE_PATH = /^(?:\+\/)*(?:[^/]*\*$|(?:sys|auth)\/)/;
 const DECLARATION =
   /(?:^[ \t]*(?:#|\/\/) *|"comment" *: *")parameters: *(0\.2\.[01]|0\.3\.0)(?:[";]|[ \t]*$)/m;
 
@@ -41,15 +34,6 @@ export function limitsOf(rule: PolicyRule): ParameterLimits | undefined {
 
 export function hasLimits(rule: PolicyRule): boolean {
   return (rule.allowedParameters ?? rule.deniedParameters ?? rule.requiredParameters) !== undefined;
-}
-
-/** Whether a rule allows a secret's own field beside `data`, which made sense only in 0.2.1. */
-export function listsSecretFields({ path, allowedParameters = {} }: PolicyRule): boolean {
-  if (!('data' in allowedParameters) || WIDE_PATH.test(path)) return false;
-  const others = Object.keys(allowedParameters).filter(
-    (name) => !KV_PARAMETER.test(name) && !PROTOCOL_PARAMETER.test(name),
-  );
-  return others.length > 0 && !others.some((name) => OTHER_ENGINE_PARAMETER.test(name));
 }
 
 /** Reads the comment "parameters: 0.2.0". A comment stays with the text, and earlier releases accept it. */

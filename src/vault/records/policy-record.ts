@@ -10,7 +10,7 @@ export interface PolicyRecord {
   readonly rules: readonly PolicyRule[];
   /** For each path, the day on which its rule was added, in days since 1970. Absent in older records. */
   readonly since?: Readonly<Record<string, number>>;
-  /** The rules that retain the meaning of an earlier release. Absent if such a release wrote the record. */
+  /** The rules that retain the meaning of an earlier release. Absent: all have that of 0.2.1. */
   readonly releases?: readonly (readonly [path: string, release: RuleRelease])[];
   /** Writes must use check-and-set. */
   readonly casRequired?: true;

@@ -8,7 +8,6 @@ import type { SecretGuard } from '../plugin/operations/secret-guard.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
-import type { EarlierReleases } from '../storage/earlier-releases.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { knownName } from '../tokens/known-name.ts';
 import type { ResponsePart } from './authorisation/partial-response.ts';
@@ -59,10 +58,6 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
       namespace,
       secrets: new RequestGuard(this.#deps.operations, this.#authorised, namespace),
     };
-  }
-
-  get earlierReleases(): EarlierReleases {
-    return this.#deps.records.earlierReleases;
   }
 
   get approvedRevision(): number | undefined {

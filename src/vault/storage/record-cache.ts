@@ -7,7 +7,6 @@ import {
   StrongroomError,
 } from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
-import { EarlierReleases } from './earlier-releases.ts';
 import { SYSTEM_MOUNT } from './system-record.ts';
 import { unlessUnreadable } from './unreadable.ts';
 
@@ -50,7 +49,6 @@ export interface RecordKind<T> {
  * synchronously. Reading and caching happen in one turn of the event loop, so no change can be missed.
  */
 export class RecordCache implements BudgetedCache, Disposable {
-  readonly earlierReleases: EarlierReleases;
   readonly #store: Store;
   readonly #currentBarrier: () => Barrier | undefined;
   readonly #entriesMax: number;
@@ -78,7 +76,6 @@ export class RecordCache implements BudgetedCache, Disposable {
     entriesMax = CACHE_ENTRIES_MAX,
   ) {
     this.#store = store;
-    this.earlierReleases = new EarlierReleases(store);
     this.#currentBarrier = currentBarrier;
     this.#entriesMax = entriesMax;
     this.#unsubscribe = store.onApplied((keys, _revision, ranges) => {

@@ -25,7 +25,6 @@ import type { Case, Site } from './case.ts';
 import { DAY_MS } from './chores.ts';
 
 const FIRST_RELEASE = 'e124c21';
-const RELEASE_BEFORE_020 = '7405ab97';
 
 /** A node that was founded with `operator init`, and a terminal with its root token. */
 export class SmallCluster implements Site, AsyncDisposable {
@@ -245,32 +244,6 @@ export const smallCases: readonly Case<SmallCluster>[] = [
           export STRONGROOM_TOKEN=$(strongroom print token)`);
         await advice.run();
       });
-    },
-  },
-  {
-    // This release cannot store these roles and policies, and a new cluster has no upgrade to finish.
-    name: 'an upgraded cluster has roles and policies of an earlier release',
-    checks: ['earlier-meanings', 'upgrade'],
-    async play(c, mend) {
-      await c.start({ program: programIn(await buildRelease(RELEASE_BEFORE_020)) });
-      const rule = { capabilities: ['create', 'update'], required_parameters: ['data'] };
-      const json = JSON.stringify({ path: { 'cubbyhole/*': rule } });
-      const hcl =
-        'path "cubbyhole/*" { capabilities = ["create", "update"], required_parameters = ["data"] }';
-      await c.type(`echo '${hcl}' | strongroom policy write notes -
-        echo '${json}' | strongroom policy write generated -
-        strongroom auth enable approle
-        strongroom write auth/approle/role/far token_bound_cidrs=10.0.0.0/8`);
-      await c.upgrade();
-      await mend('earlier-meanings', /^Policy notes/, (advice) => advice.run());
-      await mend('earlier-meanings', /role\/far refuses logins/, (advice) => advice.run());
-      await mend('earlier-meanings', /^Policy generated/, async (advice) => {
-        advice.says(/^confirm it.*add "comment": "parameters: 0.2.0" to one of its rules/);
-        const marked = { path: { 'cubbyhole/*': { ...rule, comment: 'parameters: 0.2.0' } } };
-        writeFileSync(join(c.local.folder, 'marked.json'), JSON.stringify(marked));
-        await advice.run({ FILE: 'marked.json' }, { typed: 'yes\n' });
-      });
-      await mend('upgrade', /has data format/, (advice) => advice.run());
     },
   },
   {

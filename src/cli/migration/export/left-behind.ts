@@ -65,34 +65,21 @@ export async function reportLeft(
   }
 }
 
-/** Names the policies and roles whose meaning is not in their text or settings, also in inner namespaces. */
+/** Names the policies whose meaning is not in their text, also in inner namespaces. */
 export async function reportMeanings(top: ExportedNamespace): Promise<void> {
   const { scope, findings, signal } = top.options;
-  if (!top.isWhole && scope.type !== 'approle') return;
-  const what = 'policies and roles that lose the meaning of an earlier release';
+  if (!top.isWhole) return;
+  const what = 'policies that lose the meaning of 0.2.0';
   try {
-    const { objects, more } = await top.calls.call('why.earlierMeanings', {});
-    const lost = objects
-      .filter(({ mount, wasIgnored, release }) =>
-        mount === '' ? !wasIgnored : release === '0.2.0',
-      )
-      .filter(
-        ({ namespace, mount }) =>
-          top.isWhole || (namespace === scope.namespace && mount === scope.mount),
-      );
-    for (const { namespace, mount, name, parameter, release } of lost) {
-      const [list, why] =
-        mount === ''
-          ? ['sys/policies/acl', `it reads "${parameter}" as ${release} did`]
-          : [`${mount}/role`, `it refuses logins outside ${parameter}`];
+    const { policies, more } = await top.calls.call('why.earlierRules', {});
+    for (const { namespace, name, path } of policies)
       findings.remark({
-        path: joined(namespace, `${list}/${name}`),
-        why: `${why}, which is not exported`,
+        path: joined(namespace, `sys/policies/acl/${name}`),
+        why: `it reads the parameters at ${path} as 0.2.0 did, which is not exported`,
       });
-    }
     if (more) top.remark(scope.mount, `there may be more ${what}`);
   } catch (error) {
-    // An export doesn't need the right to this list.
+    // The previous release doesn't have the operation, and an export doesn't need the right to it.
     if (signal.aborted || !(error instanceof StrongroomError)) throw error;
     top.remark(scope.mount, `cannot list ${what}: ${error.message}`);
   }

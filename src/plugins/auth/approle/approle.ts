@@ -12,7 +12,6 @@ import {
 import { isWithin } from '../bound-addresses.ts';
 import { grantOf, policiesOf } from '../token-settings.ts';
 import { secretIdImporter } from './importers.ts';
-import { bindsLogin, unmarkedRoles } from './login-networks.ts';
 import * as messages from './messages.ts';
 import {
   accessors,
@@ -82,7 +81,6 @@ export function approle(): Plugin {
         },
         exportedTo: 'all',
         policiesOf,
-        unmarked: unmarkedRoles,
         droppedDamaged: dropSecretIds,
       },
       roleId: { number: kinds.roleId, inRestore: { partOf: kinds.role }, exportedTo: 'all' },
@@ -196,7 +194,7 @@ function login(): Operation {
           boundCidrs,
           // Without a secret id, only the networks restrict who can log in.
           isIssuedAnywhere:
-            role.bindSecretId && boundCidrs.length > 0 && !bindsLogin(role, c.earlierReleases),
+            role.bindSecretId && boundCidrs.length > 0 && role.bindLoginToTokenCidrs !== true,
           ...(Object.keys(metadata).length === 0 ? {} : { aliasMetadata: metadata }),
           ...(madeBy === undefined ? {} : { credentialMadeBy: madeBy }),
         };

@@ -71,8 +71,7 @@ export function changedRole(
     ...settingsFrom(request, before),
     ...own,
     secretIdBoundCidrs: networks,
-    bindLoginToTokenCidrs:
-      request.bindLoginToTokenCidrs ?? (before ? before.bindLoginToTokenCidrs : false),
+    bindLoginToTokenCidrs: request.bindLoginToTokenCidrs ?? before?.bindLoginToTokenCidrs ?? false,
     roleId,
   });
 }

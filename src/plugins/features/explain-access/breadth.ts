@@ -151,7 +151,7 @@ function grantsOf({ acl }: RightsHolder): readonly GrantDescription[] {
 
 /** Returns the rules of a policy as they are written, and when each was last used. */
 function* usedRules(
-  { storage, namespace, earlierReleases }: ReadContext,
+  { storage, namespace }: ReadContext,
   policy: string,
   countedSince: number | undefined,
   before: number,
@@ -163,7 +163,7 @@ function* usedRules(
   const uses = new Map(Object.entries(usesOf(storage, namespace.uuid, policy)));
   const sinceByPolicy = new Map(Object.entries(record.since ?? {}));
   const isStandby = STANDBY.test(record.text);
-  const rules = yield* rulesInSteps(record, earlierReleases);
+  const rules = yield* rulesInSteps(record);
   return yield* mapInSteps(rules, (rule) => {
     const { path } = rule;
     const capabilities = everyCapability(rule);

@@ -12,7 +12,7 @@ import { rulesInSteps, whenRulesReady } from '../../../vault/policy-store/index.
 import { type KnownIdentity, storedPolicies } from '../../../vault/records/index.ts';
 import type { Authenticator } from '../../../vault/tokens/index.ts';
 import { breadth } from './breadth.ts';
-import { earlierMeanings } from './earlier-meanings.ts';
+import { earlierRules } from './earlier-rules.ts';
 import { explanationOf, remedyOf } from './explanation.ts';
 import { refusalSeenFrom } from './guest-refusal.ts';
 import { linkingPaths } from './linking-paths.ts';
@@ -24,7 +24,6 @@ import { type WhoCanDeps, whoCan } from './who-can.ts';
 import { whyRequest, whyResponse } from './why-messages.ts';
 
 export interface WhyDeps extends WhoCanDeps {
-  readonly plugins: () => readonly Plugin[];
   readonly refusals: RememberedRefusals;
   readonly authenticator: Authenticator;
   readonly acls: PreviewDeps['acls'];
@@ -53,7 +52,7 @@ export function whyPlugin(deps: WhyDeps): Plugin {
       breadth(deps),
       policyManagers(deps),
       previewPolicy(deps),
-      earlierMeanings(() => deps.plugins()),
+      earlierRules,
     ],
   };
 }
@@ -134,7 +133,7 @@ async function policiesWith(
 async function currentRules(context: ReadContext, { who }: StoredRefusal, policy: string) {
   const record = storedPolicies.read(context.storage, who.namespace.uuid, [policy]);
   if (record === undefined) return [];
-  return await inSlices(rulesInSteps(record, context.earlierReleases), requesterOf(context));
+  return await inSlices(rulesInSteps(record), requesterOf(context));
 }
 
 /** Who the token's owner is for the policies that have decided; "ended" if the token is no longer valid. */

@@ -3,6 +3,7 @@ import { concatBytes, fromHex, hex, invalidRequest } from '../../../lib/index.ts
 import {
   awaitsCutOver,
   CallerRights,
+  decodeRecord,
   encodeRecord,
   isClusterHeld,
   type MountRef,
@@ -252,18 +253,18 @@ function carriedRecord(
   return [hex(carried.mount), kind, path, base64(value), expiresAtMs];
 }
 
-/** Writes out what a policy or role means, because the other cluster may come from another release. */
+/** Writes out what a policy or role means, because 0.4.0 reads one without a mark as one of 0.2.0 if its cluster once ran that. */
 function marked(
-  { records, engines }: ExportDeps['core'],
+  { engines }: ExportDeps['core'],
   mount: MountRef | undefined,
   record: PlainRecord,
 ): Uint8Array {
   const { kind, value } = record;
   if (kind === systemKind.policy && hex(record.mount) === hex(SYSTEM_MOUNT))
-    return encodeRecord(markedPolicy(storedPolicies.decode(value), records.earlierReleases));
-  const kinds = Object.values(engines.find(({ type }) => type === mount?.type)?.records ?? {});
-  const unmarked = kinds.find(({ number }) => number === kind)?.unmarked;
-  return unmarked?.marked(value, records.earlierReleases) ?? value;
+    return encodeRecord(markedPolicy(storedPolicies.decode(value)));
+  const approle = mount?.type === 'approle' && engines.find(({ type }) => type === mount.type);
+  if (!approle || kind !== approle.records?.['role']?.number) return value;
+  return encodeRecord({ bindLoginToTokenCidrs: false, ...decodeRecord<object>(value) });
 }
 
 async function* storedIn(view: StoreView, range: ReturnType<typeof sealedRange>) {

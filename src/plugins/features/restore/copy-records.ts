@@ -201,8 +201,7 @@ function valueOf(
   }: { storage: StorageTransaction; kind: RecordKind; record: BackupRecord },
 ): Uint8Array | undefined {
   const engine = job.pluginOf(source.mount).restoredSecrets;
-  if (engine === undefined)
-    return kind.unmarked?.marked(record.value, job.backup.earlierReleases) ?? record.value;
+  if (engine === undefined) return record.value;
   const isBeside = pathIn(source.original ?? source) !== pathIn(target);
   const secret = backedUpSecret(job, source, record.path.join('/'), isBeside);
   try {

@@ -23,7 +23,6 @@ import type { restoredSecret, Selection, storedSource } from './messages.ts';
 export interface OpenedBackup extends AsyncDisposable {
   readonly view: ReturnType<VaultCore['backend']['store']['view']>;
   readonly barrier: Barrier;
-  readonly earlierReleases: ProcedureContext['earlierReleases'];
   readonly clusterId: string;
   readonly takenAtMs: number;
   readonly warnings: readonly string[];

@@ -1,6 +1,5 @@
 import { hasCode, hex, StrongroomError } from '../../../lib/index.ts';
 import {
-  decodeRecord,
   encodeRecord,
   mountsOf,
   type NamespaceRef,
@@ -16,8 +15,8 @@ import {
   readNamespace,
   requireAddable,
 } from '../../../vault/namespaces/index.ts';
-import { markedPolicy, renewDefaultPoliciesAgain } from '../../../vault/policy-store/index.ts';
-import { mountRef, type PolicyRecord, systemArea } from '../../../vault/records/index.ts';
+import { renewDefaultPoliciesAgain } from '../../../vault/policy-store/index.ts';
+import { mountRef, systemArea } from '../../../vault/records/index.ts';
 import { isCopiedOwn } from '../export/carried-records.ts';
 import {
   type Copying,
@@ -201,13 +200,9 @@ async function* copyOwnRecords(job: RestoreJob, copying: Copying): Steps {
     kind !== systemKind.mount && isCopiedOwn(kind, path);
   for (const kind of job.goingBack.kindsOf(source.mount)) {
     if (!isCopied(kind.number) && kind.number !== systemKind.single) continue;
-    yield* copyKind(job, copying, kind, (_, { path, value }) => {
-      if (!isCopied(kind.number, path)) return undefined;
-      if (kind.number !== systemKind.policy) return value;
-      return encodeRecord(
-        markedPolicy(decodeRecord<PolicyRecord>(value), job.backup.earlierReleases),
-      );
-    });
+    yield* copyKind(job, copying, kind, (_, { path, value }) =>
+      isCopied(kind.number, path) ? value : undefined,
+    );
   }
   yield* carryRevocations(job, copying, (kind) => isCopied(kind));
   const path = pathIn(target);

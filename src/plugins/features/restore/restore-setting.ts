@@ -27,10 +27,9 @@ export async function* restoreSetting(job: RestoreJob): Steps {
   const setting = settingIn(job, target, name);
   if (setting === undefined) throw refused('this is not the path of a setting');
   const { storage, settingReads } = job.deps.core;
-  const { earlierReleases } = job.backup;
   using view = storage.view();
   const request = await restoreRequest(
-    { ...readContext(job, job.source, source), earlierReleases },
+    readContext(job, job.source, source),
     settingReads.asReader(readContext(job, view, target), setting),
     setting,
   );
@@ -75,7 +74,7 @@ async function selectedSetting(job: RestoreJob) {
 }
 
 function readContext(job: RestoreJob, storage: StorageView, at: MountIn): ReadContext {
-  const { log, random, remoteAddress, consumer, earlierReleases } = job.context;
+  const { log, random, remoteAddress, consumer } = job.context;
   return {
     ...job.secretContext(storage, at),
     egress: at.mount.egress,
@@ -83,6 +82,5 @@ function readContext(job: RestoreJob, storage: StorageView, at: MountIn): ReadCo
     random,
     remoteAddress,
     consumer,
-    earlierReleases,
   };
 }

@@ -167,7 +167,6 @@ function contextOf(
     caller,
     secrets: c.secrets,
     egress: c.egress,
-    earlierReleases: c.earlierReleases,
     wrapMs,
     remoteAddress,
     consumer,

@@ -7,7 +7,6 @@ import type { Caller } from '../../records/caller.ts';
 import type { KnownIdentity } from '../../records/known-identity.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
-import type { EarlierReleases } from '../../storage/earlier-releases.ts';
 import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
 import type { RecordsDeliveries } from '../hooks/outlet.ts';
 import type { authResponse } from '../logins/auth-response.ts';
@@ -50,7 +49,6 @@ export interface LoginContext extends OperationContext<StorageTransaction> {
   readonly clientCertificates: readonly Uint8Array[];
   /** Whether a write would make the login fail, because this node decides it without the leader. */
   readonly isReadOnly: boolean;
-  readonly earlierReleases: EarlierReleases;
   /** The current identity of an entity; undefined if it is disabled or deleted. */
   activePerson(namespace: Uuid, id: string): KnownIdentity | undefined;
   /** Issues a token, which ends with the mount at the latest. */
@@ -62,7 +60,6 @@ interface AuthorisedContext<Storage extends StorageView> extends OperationContex
   readonly caller: Caller;
   /** The way to secrets other than the one at the request's own path. */
   readonly secrets: SecretGuard;
-  readonly earlierReleases: EarlierReleases;
   /** For an approved request: the revision at which it was submitted. Approvers may not have seen later data. */
   readonly approvedRevision?: number | undefined;
   /** For an approved request: whether it also meets another rule for approval. */

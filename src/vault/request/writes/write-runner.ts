@@ -38,7 +38,7 @@ import { type CheckDeps, CommitChecks, isAuthorised } from './commit-checks.ts';
 import { GrowthGuard } from './growth-guard.ts';
 import { openReceipt, type ReceiptOwner, scopedRequestId, sealReceipt } from './receipts.ts';
 import { kindsByWrite, SettingWrite } from './setting-writes.ts';
-import { StoredIds } from './stored-ids.ts';
+import { storedId } from './stored-id.ts';
 
 type Identified = ResolvedRequest & { readonly caller?: Caller | undefined };
 
@@ -64,7 +64,6 @@ export class WriteRunner {
   readonly #runner: TransactionRunner;
   readonly #latches = new KeyedMutex();
   readonly #quotas: QuotaGate | undefined;
-  readonly #ids: StoredIds;
   readonly #checkDeps: CheckDeps;
   readonly #settings: ReturnType<typeof kindsByWrite>;
   readonly #proofs: Proofs;
@@ -83,7 +82,6 @@ export class WriteRunner {
   ) {
     this.#quotas = quotas;
     this.#handle = handle;
-    this.#ids = new StoredIds(deps);
     const growth = new GrowthGuard(deps.backend);
     this.#checkDeps = { deps, growth, writes: this, mayCommit: quotas !== undefined };
     this.#settings = kindsByWrite(deps.settings);
@@ -118,7 +116,7 @@ export class WriteRunner {
       const { store } = this.#deps.backend;
       // Only for a retry can there be an earlier attempt that this node doesn't know yet.
       if (requestAgeMs > 0 && store.recalling !== undefined) await store.recalling;
-      requestId = scoped && this.#ids.of(scoped);
+      requestId = scoped && storedId(this.#deps, scoped);
       // The receipt is looked up inside the latch, so that a retry waits for the first attempt, and before the handler,
       // whose check-and-set would fail the second time.
       const previous = requestId && store.receiptOf(requestId);
@@ -170,9 +168,6 @@ export class WriteRunner {
         default:
           return unreachable(run);
       }
-    } catch (error) {
-      if (scoped !== undefined && requestId === scoped) this.#ids.failedUnkeyed(scoped);
-      throw error;
     } finally {
       if (latch !== undefined) this.#latches.release(latch);
     }
@@ -183,7 +178,7 @@ export class WriteRunner {
     const requestId = requestIdOf(resolved);
     return (
       requestId !== undefined &&
-      this.#deps.backend.store.receiptOf(this.#ids.of(requestId)) !== undefined
+      this.#deps.backend.store.receiptOf(storedId(this.#deps, requestId)) !== undefined
     );
   }
 
@@ -237,7 +232,6 @@ export class WriteRunner {
         random,
         remoteAddress,
         clientCertificates: request.clientCertificates ?? [],
-        earlierReleases: records.earlierReleases,
         isReadOnly: resolved.issuing !== undefined,
         activePerson: (home, id) => activePerson(storage, home, id),
         issueToken: (grant) =>
