@@ -358,18 +358,13 @@ export {
   unlessProvedDamaged,
 } from './storage/damaged.ts';
 export {
-  AUTOMATIC_FORMAT_MAX,
-  allows,
+  ALLOWED_FORMAT_RECORD,
   DATA_FORMAT,
   FEATURES,
-  type MarkedFeature,
-} from './storage/data-formats.ts';
-export {
-  ALLOWED_FORMAT_RECORD,
-  EarlierReleases,
   FROM_020_RECORD,
   formatIn,
-} from './storage/earlier-releases.ts';
+  type MarkedFeature,
+} from './storage/data-formats.ts';
 export {
   type Census,
   isUnused,

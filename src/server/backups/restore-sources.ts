@@ -8,7 +8,7 @@ import {
   StrongroomError,
 } from '../../lib/index.ts';
 import type { OpenedBackup, Opening, RestoreSources } from '../../plugins/features/index.ts';
-import { EarlierReleases, pluginError } from '../../vault/index.ts';
+import { pluginError } from '../../vault/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import { requireRestorable } from '../cluster/upgrades/formats-in-use.ts';
 import { Closers } from '../machine/process/closers.ts';
@@ -133,7 +133,6 @@ async function openState(
   return {
     view,
     barrier: opened.barrier,
-    earlierReleases: new EarlierReleases(store),
     identity: { replacedState: id },
     clusterId: identity.clusterId,
     takenAtMs: state.replacedAtMs,
@@ -172,7 +171,6 @@ async function openFile(
     ...header,
     view,
     barrier,
-    earlierReleases: new EarlierReleases(store),
     // Staging has read the file to its end.
     identity: { sha256: digest.copy().digest('hex') },
     warnings,

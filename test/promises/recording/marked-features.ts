@@ -23,7 +23,7 @@ export function installPlugin({ folder }: RecordedNode): void {
 }
 
 /**
- * Stores those features of `data-formats.ts` that take more than a request.
+ * Stores those features of the data formats that take more than a request.
  * @returns steps that read them.
  */
 export async function storeMarkedFeatures(

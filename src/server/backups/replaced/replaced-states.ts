@@ -27,7 +27,6 @@ import {
   type Difference,
   decodeRecord,
   encodeRecord,
-  FEATURES,
   type GoingBack,
   KEYRING_RECORD,
   openStorageView,
@@ -213,7 +212,6 @@ export class ReplacedStates {
       ...span,
       wasLost,
       nowMs,
-      allowedFormat: FEATURES.replacedStates.format,
       sourceKnows,
       meanings,
     };
@@ -233,7 +231,6 @@ export class ReplacedStates {
     using target = this.present();
     const options = {
       ...comparing,
-      allowedFormat: FEATURES.replacedStates.format,
       sourceKnows: (revision: number) => revision <= state.restoredRevision,
     };
     yield* reopenedAccess(goingBack, { source: source.view, target: target.view }, options);

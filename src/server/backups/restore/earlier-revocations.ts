@@ -1,4 +1,4 @@
-import { type Difference, FEATURES } from '../../../vault/index.ts';
+import type { Difference } from '../../../vault/index.ts';
 import type { ReplacedState } from '../replaced/replaced-states.ts';
 import { lineageOf, sharedHistory } from './lineage.ts';
 import type { RestorePlan } from './plan-restore.ts';
@@ -30,7 +30,6 @@ export async function* earlierRevocations(
     using target = restored.opened.storage.view();
     const options = {
       nowMs: clock.wallMs(),
-      allowedFormat: FEATURES.replacedStates.format,
       meanings: ['revocation'],
       deletesNamespaces: carriesForward,
       // Later revisions are those of records that this restore has carried.

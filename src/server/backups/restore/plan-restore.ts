@@ -2,13 +2,7 @@ import { hasCustodians } from '../../../barrier/index.ts';
 import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import { LAYOUT_RECORD, SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Store, Write } from '../../../store/index.ts';
-import {
-  allows,
-  bringsForeignRights,
-  FEATURES,
-  KEYRING_RECORD,
-  permits,
-} from '../../../vault/index.ts';
+import { bringsForeignRights, FEATURES, KEYRING_RECORD, permits } from '../../../vault/index.ts';
 import { hasRecord, unchanged } from '../../cluster/records/system-records.ts';
 import { RESTORED_FEATURES } from '../../cluster/upgrades/formats-in-use.ts';
 import { isNewerBuild } from '../../cluster/upgrades/newer-build.ts';
@@ -64,13 +58,10 @@ export async function planRestore(
     throw invalidRequest('Cannot use --except in a restore that carries nothing forward');
   if (request.except?.some((path) => !except.includes(path)) === true)
     request.onWarning?.('Only the exceptions of the interrupted restore apply');
-  const mayKeep = allows(deps.allowedFormat(), 'replacedStates');
-  const noWaiting = mayKeep
-    ? 'the waiting time for deleted items is zero'
-    : 'the upgrade is not finished';
+  const noWaiting = 'the waiting time for deleted items is zero';
   const findCopy = async () => {
     if (isRepeat) return begun ?? 'the interrupted restore made no copy of it';
-    const waitingMs = mayKeep ? deps.restores.waitingMs() : 0;
+    const waitingMs = deps.restores.waitingMs();
     if (waitingMs === 0 && !carriesForward) return noWaiting;
     return await planCopy(deps, { waitingMs, carriesForward }, source.bytes);
   };
@@ -169,7 +160,7 @@ export async function beginRestore(
     const spendable = revivesTokens ? [] : await findSpendable();
     const replacement = new StateReplacement(deps, { ...fixed, spendable, taken, sources });
     // The custodians are asked last, so that they never consent to a restore that cannot work.
-    const permit = await request.permit?.(factsOf(deps, source, request, plan));
+    const permit = await request.permit?.(factsOf(source, request, plan));
     try {
       const along = { reads: conditions, writes: announcing(deps, plan) };
       await permits.run(permit, () => replacement.begin(along));
@@ -185,12 +176,7 @@ export async function beginRestore(
   }
 }
 
-function factsOf(
-  deps: RestoreDeps,
-  { facts }: RestoreSource,
-  request: RestoreRequest,
-  plan: RestorePlan,
-) {
+function factsOf({ facts }: RestoreSource, request: RestoreRequest, plan: RestorePlan) {
   const { foreign, reviveTokens, rehearsal = false } = request;
   return {
     ...facts,
@@ -200,8 +186,7 @@ function factsOf(
     ...(plan.except.length > 0 && { except: plan.except }),
     ...(rehearsal && { rehearsal }),
     ...(plan.copy?.keptToken !== undefined && { keepsToken: true }),
-    ...(plan.whyNoCopy !== '' &&
-      allows(deps.allowedFormat(), 'replacedStates') && { keepsNoState: true }),
+    ...(plan.whyNoCopy !== '' && { keepsNoState: true }),
   };
 }
 

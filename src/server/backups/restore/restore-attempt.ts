@@ -298,10 +298,8 @@ export class RestoreAttempt {
   }
 
   #options() {
-    const { allowedFormat, clock } = this.#deps;
     return {
-      nowMs: clock.wallMs(),
-      allowedFormat: allowedFormat(),
+      nowMs: this.#deps.clock.wallMs(),
       sourceKnows: (revision: number) => this.#source.isShared(this.#source.revisionOf(revision)),
       deletesNamespaces: this.#plan.carriesForward,
       ...this.#source.hints,

@@ -22,7 +22,6 @@ export interface RestoreDeps extends KeepDeps {
   readonly restores: Pick<Restores, 'waitingMs' | 'listStates' | 'checkPasswords'>;
   /** Runs before a snapshot with a newer format is restored. @throws StrongroomError `cluster.change-refused` */
   readonly prepareFormat?: (feature: MarkedFeature, signal: Cancellation) => Promise<void>;
-  readonly allowedFormat: () => number;
   /** Whether a text proves access to this node's data directory. */
   readonly isControlKey?: (text: string) => boolean;
   readonly log: Logger;

@@ -13,7 +13,7 @@ import { createHmac, hkdfSync } from 'node:crypto';
 import { hasAuthenticationKey, systemKey } from '../../../barrier/index.ts';
 import { equalBytes, lengthPrefixed, type SecretBytes, utf8Bytes } from '../../../lib/index.ts';
 import type { SnapshotReader } from '../../../store/index.ts';
-import { ALLOWED_FORMAT_RECORD, allows, formatIn, KEYRING_RECORD } from '../../../vault/index.ts';
+import { ALLOWED_FORMAT_RECORD, formatIn, KEYRING_RECORD } from '../../../vault/index.ts';
 import { invalid } from './snapshot-failure.ts';
 import type { SnapshotHeader } from './snapshot-header.ts';
 
@@ -55,6 +55,9 @@ export function checkSnapshotMac(root: SecretBytes, header: SnapshotHeader): voi
   if (!equalBytes(utf8Bytes(mac), utf8Bytes(snapshotMac(root, header, sha256)))) throw changed();
 }
 
+/** The first data format whose snapshots all have a MAC. */
+const MAC_FORMAT = 6;
+
 /** Reads a state up to its keyring, and finds out whether its snapshots must have a MAC. */
 export async function findKeyring(reader: SnapshotReader) {
   const find = (name: string) =>
@@ -63,7 +66,7 @@ export async function findKeyring(reader: SnapshotReader) {
   const blob = (await find(KEYRING_RECORD))?.value;
   return {
     blob,
-    needsMac: blob !== undefined && (hasAuthenticationKey(blob) || allows(format, 'snapshotMacs')),
+    needsMac: blob !== undefined && (hasAuthenticationKey(blob) || format >= MAC_FORMAT),
   };
 }
 

@@ -42,10 +42,8 @@ export interface FormatDeps {
   readonly reports: (signal: Cancellation) => Promise<ReadonlyMap<number, NodeReport | undefined>>;
 }
 
-/** The features whose record a restore takes over by `prepareFormat`. The other two belong to the cluster's keys. */
-export const RESTORED_FEATURES: readonly MarkedFeature[] = Object.entries(FEATURES)
-  .filter(([name, feature]) => 'record' in feature && name !== 'dualControl' && name !== 'sealWrap')
-  .map(([name]) => name as MarkedFeature);
+/** The features whose record a restore takes over by `prepareFormat`. */
+export const RESTORED_FEATURES = Object.keys(FEATURES) as readonly MarkedFeature[];
 
 /** The newest format that the cluster may store. */
 export function allowedFormat(records: Records): number {

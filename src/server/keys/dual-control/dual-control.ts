@@ -1,12 +1,5 @@
 import { hasCustodians } from '../../../barrier/index.ts';
-import {
-  type Cancellation,
-  fromHex,
-  hex,
-  type Random,
-  StrongroomError,
-  sha256,
-} from '../../../lib/index.ts';
+import { fromHex, hex, type Random, StrongroomError, sha256 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import {
   checkedShare,
@@ -26,7 +19,6 @@ import {
 } from '../../../vault/index.ts';
 import { firstRevisionOf, readRecoveries } from '../../cluster/lost-majority/recoveries.ts';
 import { RESTORED_RECORD, type SystemRecords } from '../../cluster/records/system-records.ts';
-import { type FormatDeps, prepareFormat } from '../../cluster/upgrades/formats-in-use.ts';
 import type { KeyringKeeper } from '../keyring-keeper.ts';
 
 /** The custodians as the keyring stores them. It has the shares' digests, so a damaged envelope stops no consent. */
@@ -43,7 +35,7 @@ export const ROOT_BY_SHARES = { effects: ['root-token'] } as const;
 
 type SlotShares = Pick<NewShares, 'slot' | 'set'>;
 
-interface DualControlDeps extends FormatDeps {
+interface DualControlDeps {
   readonly clusterId: string;
   readonly records: SystemRecords;
   readonly seal: Pick<Seal, 'checkShare'>;
@@ -163,14 +155,16 @@ export class DualControl implements Custodians, Disposable {
   }
 
   /** Turns dual control on or off, which needs a permit. */
-  async set(
-    { enabled, slot }: { readonly enabled: boolean; readonly slot: string },
-    signal: Cancellation,
-  ): Promise<void> {
+  async set({
+    enabled,
+    slot,
+  }: {
+    readonly enabled: boolean;
+    readonly slot: string;
+  }): Promise<void> {
     if (enabled === this.isDualControlOn()) return;
     const { keyring, log } = this.#deps;
     const pinned = enabled ? this.pin(this.candidate(slot)) : undefined;
-    if (enabled) await prepareFormat(this.#deps, 'dualControl', signal);
     await keyring.switchCustodians(pinned);
     log.warn({}, `Dual control was turned ${enabled ? 'on' : 'off'}`);
   }

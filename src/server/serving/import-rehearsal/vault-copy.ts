@@ -1,17 +1,12 @@
 import { join } from 'node:path';
 import { type ApiServerOptions, portlessHttp } from '../../../api/index.ts';
 import type { SealWrapKey } from '../../../barrier/index.ts';
-import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
+import { StrongroomError } from '../../../lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../lib/telemetry/index.ts';
 import { anyMethods, decodeStrictly, encodeMessage } from '../../../lib/wire/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Store, Transaction } from '../../../store/index.ts';
-import {
-  type AuditSink,
-  noHsms,
-  type Rehearse,
-  type RunningVault,
-} from '../../../vault/index.ts';
+import { type AuditSink, noHsms, type Rehearse, type RunningVault } from '../../../vault/index.ts';
 import { applyTo, stageState } from '../../backups/snapshots/staged-state.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import { SystemRecords } from '../../cluster/records/system-records.ts';

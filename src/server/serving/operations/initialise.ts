@@ -80,7 +80,7 @@ export async function initialise(
   // There is no other token yet. If the caller is gone, a new token would be lost, and the vault with it.
   signal.throwIfAborted();
   const { rootToken } = await permits.run(request.dualControl ? FOUNDING : undefined, () =>
-    deps.bootstrap(() => dualControl.set({ enabled: request.dualControl, slot: '' }, signal)),
+    deps.bootstrap(() => dualControl.set({ enabled: request.dualControl, slot: '' })),
   );
   if (request.sealAgain) await sealBy(rootToken);
   const encrypted = await readers.encryptFor(rootToken, shares);

@@ -88,8 +88,8 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
     keys: deps.keys,
     actions: sealActions(deps, configOf),
     getDualControl: async () => dualControl.status(),
-    async setDualControl({ signal }, request) {
-      await dualControl.set(request, signal);
+    async setDualControl(_context, request) {
+      await dualControl.set(request);
       return dualControl.status();
     },
     status: async (context) => (context.isTrusted() ? status() : ownStatus()),

@@ -13,7 +13,6 @@ import { archived } from '../../backups/snapshots/snapshot-archive.ts';
 import { failureOfFile } from '../../backups/snapshots/snapshot-file.ts';
 import { SnapshotKeeper } from '../../backups/snapshots/snapshot-keeper.ts';
 import type { Needs } from '../../cluster/needs.ts';
-import { allowedFormat } from '../../cluster/upgrades/formats-in-use.ts';
 import type { Gate } from '../gate.ts';
 
 export interface SnapshotDeps extends Pick<RestoreDeps, 'seal' | 'replaced' | 'reports'> {
@@ -125,7 +124,6 @@ function openKeeper(parts: NodeParts, deps: SnapshotDeps): SnapshotKeeper {
     replaced: deps.replaced,
     goingBack: vault.goingBack,
     restores: vault.restores,
-    allowedFormat: () => allowedFormat(parts.records),
     random: parts.random,
     prepareFormat: deps.prepareFormat,
     isControlKey: deps.isControlKey,

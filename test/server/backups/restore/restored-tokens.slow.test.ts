@@ -95,8 +95,11 @@ beforeEach(async () => {
     },
     replaced: new ReplacedStates(keys),
     goingBack: vault.goingBack,
-    restores: vault.restores,
-    allowedFormat: () => (keepsStates ? 6 : 5),
+    restores: {
+      waitingMs: () => (keepsStates ? vault.restores.waitingMs() : 0),
+      listStates: (...parts) => vault.restores.listStates(...parts),
+      checkPasswords: (...parts) => vault.restores.checkPasswords(...parts),
+    },
     random: new SystemRandom(),
     survival: {
       keyOf: (token, nowMs) => vault.survival.keyOf(token, nowMs),

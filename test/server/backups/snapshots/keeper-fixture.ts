@@ -149,7 +149,6 @@ export async function startKeeper(overrides: Partial<RestoreDeps> = {}, clusterI
       listStates: () => Promise.resolve(),
       checkPasswords: () => Promise.resolve({ working: 0, next: 0 }),
     },
-    allowedFormat: () => 6,
     reports: async () => new Map(),
     random,
     prepareFormat: (feature, cancelled) => prepareFormat({ records }, feature, cancelled),
