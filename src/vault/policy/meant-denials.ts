@@ -29,6 +29,17 @@ export const KV_STEPS: readonly string[] = [
   'undo-promotion',
 ];
 
+/** The segments that follow a mount in the paths of any engine. */
+export const ENGINE_STEPS: ReadonlySet<string> = new Set([
+  ...KV_STEPS,
+  ...`acme address backup byok-export ca ca_chain cache-config cert certs check code config creds crl datakey decrypt
+  eab encrypt enroll enroll-authorities export hash hmac impersonated-account intermediate issue issuer issuers
+  key keys kmip-expiry library listener lookup ocsp public_key random reload reset restore revoke revoke-device
+  revoke-with-key rewrap role roles roleset root rotate-role rotate-root scep scope sign sign-verbatim
+  static-account static-address static-cred static-creds static-role static-roles sweep tidy tidy-cancel
+  tidy-status verify wrapping_key zones`.split(/\s+/),
+]);
+
 export function amongMounts(
   mounts: readonly { readonly path: string; readonly type: string }[],
   namespaces: readonly string[] = [],
@@ -71,14 +82,22 @@ export function meantPathAt(
   requested: string,
 ): string | undefined {
   const found = rule.findMount?.(requested);
-  if (found?.type !== 'kv') return undefined;
-  const [step = '', ...secret] = requested.slice(found.mount.length + 1).split('/');
-  if (!KV_STEPS.includes(step) || !pattern.test([found.mount, ...secret].join('/')))
-    return undefined;
-  const parts = rule.path.split('/');
+  if (found?.type === undefined) return undefined;
+  const isKv = found.type === 'kv';
   const depth = found.mount.split('/').length;
-  const namesSecrets = isGlobDenial(rule) || inKv(parts.slice(depth).join('/')).length > 0;
-  return namesSecrets ? parts.toSpliced(depth, 0, step).join('/') : undefined;
+  const written = rule.path.split('/');
+  const segments = requested.split('/');
+  // Letter case is corrected up to the name of the secret.
+  const isMiscased = (at: number) =>
+    at < depth + Number(isKv) && written[at]?.toLowerCase() === segments[at];
+  const spelled = segments.map((one, at) => (isMiscased(at) ? written[at] : one));
+  const meant = written.map((one, at) => (isMiscased(at) ? one.toLowerCase() : one));
+  if (spelled.join('/') !== requested && pattern.test(spelled.join('/'))) return meant.join('/');
+  const step = segments[depth] ?? '';
+  if (!isKv || !KV_STEPS.includes(step) || !pattern.test(spelled.toSpliced(depth, 1).join('/')))
+    return undefined;
+  const namesSecrets = inKv(written.slice(depth).join('/')).length > 0 && !isRoute(written, depth);
+  return namesSecrets || isGlobDenial(rule) ? meant.toSpliced(depth, 0, step).join('/') : undefined;
 }
 
 /** The paths that a denial would have if it were written correctly. It has none if it is. */
@@ -96,7 +115,12 @@ export function meantPaths({ path, capabilities }: PolicyRule, find: FindMount):
 /** Whether a denial of this path means more here than in Vault. */
 export function deniesMoreThanInVault(path: string, find: FindMount): boolean {
   const rule: PolicyRule = { path: path.replace(/^\//, ''), capabilities: ['deny'] };
-  return isGlobDenial(rule) || meantPaths(rule, find).length > 0 || hasOpenMount(rule, find);
+  if (isGlobDenial(rule) || meantPaths(rule, find).length > 0) return true;
+  // The mounts of other namespaces are unknown, so any name after a "+" may belong to a mount of KV 2.
+  const parts = rule.path.split('/');
+  const next = parts.findIndex((part, at) => parts[at - 1] === '+' && !['+', '*'].includes(part));
+  const mayNameSecrets = rule.path.includes('{{') || (next >= 0 && !isRoute(parts, next));
+  return mayNameSecrets && hasOpenMount(rule, find);
 }
 
 /** Whether a denial has a "*" before its end. */
@@ -116,16 +140,17 @@ export function globPattern(path: string): RegExp {
   return new RegExp(`^${first}${pieces.join('')}${last === undefined ? '' : `.*${last}`}$`, 's');
 }
 
-/** Whether a denial may name secrets directly in mounts that a wildcard or template selects. */
+/** Whether a wildcard or template selects the mounts of a denial. */
 function hasOpenMount({ path, capabilities }: PolicyRule, find: FindMount): boolean {
-  if (!capabilities.includes('deny')) return false;
-  const parts = path.split('/');
-  const at = parts.findIndex((part) => /^\+$|\*|\{\{/.test(part));
-  if (at < 0 || isReserved(parts[0] ?? '') || find(path)?.type !== undefined) return false;
-  if (parts[at]?.includes('{{')) return true;
-  // "+/data/prod/*" and "+/sys/*" match as they are written.
-  const next = parts.slice(at + 1).find((part) => part !== '+' && part !== '*');
-  return next !== undefined && !KV_STEPS.includes(next) && !isReserved(next);
+  if (!capabilities.includes('deny') || isReserved(path.split('/', 1).join())) return false;
+  return /(?:^|\/)\+\/|\*.|\{\{/.test(path) && find(path)?.type === undefined;
+}
+
+/** Whether a segment follows a "+" as in "+/creds/*" or "+/sys/*". Such a rule works as it is written. */
+function isRoute(parts: readonly string[], at: number): boolean {
+  const part = parts[at] ?? '';
+  const start = part.length > 1 && part.endsWith('*') ? part.slice(0, -1) : part;
+  return parts[at - 1] === '+' && (ENGINE_STEPS.has(start) || isReserved(start));
 }
 
 /** Removes what no path of a request has: spaces around it, empty and "." segments, and the encoding of a URL. */

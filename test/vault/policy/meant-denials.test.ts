@@ -1,10 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { atOnce } from '../../../src/lib/index.ts';
 import { kv1Engine } from '../../../src/plugins/engines/index.ts';
+import { allOperations } from '../../../src/server/plugins.ts';
 import { Acl } from '../../../src/vault/policy/acl.ts';
 import { fillTemplates } from '../../../src/vault/policy/fill-templates.ts';
 import {
   amongMounts,
+  deniesMoreThanInVault,
+  ENGINE_STEPS,
   globPattern,
   KV_STEPS,
   withMeantDenials,
@@ -74,13 +77,21 @@ describe('a denial with a wildcard or template before its mount', () => {
   const WIDE = rule('+/+/+/*', 'read');
   beforeAll(async () => {
     await v.call('namespace.create', { path: 'shop' });
-    for (const [path, type] of Object.entries({ secret: 'kv', 'a/kv': 'kv', one: 'kv1' }))
+    for (const [path, type] of Object.entries({
+      secret: 'kv',
+      'a/kv': 'kv',
+      data: 'kv',
+      one: 'kv1',
+    }))
       await v.call('namespace.mount', { path, type }, { namespace: 'shop' });
   });
 
   it.each([
     ['+/secret/prod/*', 'secret'],
     ['+/secret/prod/db', 'secret'],
+    ['+/Secret/prod/*', 'secret'],
+    ['+/Secret/Data/prod/*', 'secret'],
+    ['+/data/prod/*', 'data'],
     ['/v1/+/secret/prod/*', 'secret'],
     ['shop/+/prod/*', 'secret'],
     ['+/+/prod/*', 'secret'],
@@ -112,6 +123,23 @@ describe('a denial with a wildcard or template before its mount', () => {
     );
     expect(await read(token, 'prod/db', 'secret', 'shop')).toBe(DENIED);
     expect(await read(token, 'prod/public/db', 'secret', 'shop')).toBe('kv.not-found');
+  });
+
+  it.each(['creds', 'config', 'keys'])(
+    'leaves the secrets in "%s/" to a rule for engines',
+    async (name) => {
+      const token = await v.tokenWith(rule('+/data/*', 'read') + rule(`+/${name}/*`, 'deny'));
+      expect(await read(token, `${name}/app`)).toBe('kv.not-found');
+      expect(deniesMoreThanInVault(`+/${name}/*`, amongMounts([]))).toBe(false);
+      expect(deniesMoreThanInVault(`+/secret/${name}/*`, amongMounts([]))).toBe(true);
+    },
+  );
+
+  it('knows the paths of every engine', () => {
+    const steps = [...allOperations().values()].flatMap(
+      ({ pathTemplate }) => /^\{mount\}\/([^/{]+)(?:\/|$)/.exec(pathTemplate)?.[1] ?? [],
+    );
+    expect([...ENGINE_STEPS]).toEqual(expect.arrayContaining(steps));
   });
 
   it('adds nothing to a correct rule, or in another engine', async () => {
