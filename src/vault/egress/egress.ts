@@ -108,7 +108,8 @@ export class Egress {
     addresses: readonly string[],
     { namesMembers = false }: { readonly namesMembers?: boolean | undefined } = {},
   ): Reach {
-    const { isOutsideOnly = !this.#isRoot } = setting;
+    // A record from before the guard still serves to revoke what it has issued.
+    const { isOutsideOnly = !this.#isRoot && this.#issuedUnder === undefined } = setting;
     const { allowAddresses } = this.#source;
     if (typeof isOutsideOnly === 'object' && isOutsideOnly.atMs >= this.#issuedAtMs)
       return this.#limited([], allowAddresses, { writtenUnder: isOutsideOnly.networks });

@@ -112,7 +112,7 @@ describe('the rule for addresses', () => {
     expect(allowedBy(egress.reach(exception, ['/run/own.sock']))).toContain('/');
   });
 
-  it('gives a resolver that was stored before its guard no exception, except in the root namespace', async () => {
+  it('gives a resolver that was stored before its guard no exception, except for revocations and in the root namespace', async () => {
     const { uuid, egress } = await tenantWith('pki');
     using storage = v.core.storage.transaction();
     const mount = mountAt(storage, uuid, 'it')?.mount as MountRef;
@@ -121,6 +121,7 @@ describe('the rule for addresses', () => {
     const allows = (from: Egress) => from.reach(config, [config.dnsResolver]).allows('127.0.0.1');
     expect(config.dnsResolver).toBe('127.0.0.1:53');
     expect(allows(egress)).toBe(false);
+    expect(allows(egress.toRevoke({}))).toBe(true);
     expect(allows(v.core.egress.of(ROOT_NAMESPACE))).toBe(true);
   });
 
