@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import type { Uuid } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
@@ -82,18 +81,6 @@ export class ImportNotes {
   #pathOf({ importer, name }: ItemName): readonly string[] {
     return [...this.#folder, digestOf(`${importer} ${name}`)];
   }
-}
-
-const CREATED = ['created'];
-
-/** Marks a mount that an import creates. The aliases of an earlier mount with its accessor may then return. */
-export function noteCreation(storage: StorageTransaction, mount: MountRef): void {
-  storage.put(mount.area(mountedKind.hold), CREATED, encodeRecord({}));
-}
-
-/** False for a mount that an earlier release has imported. */
-export function isCreationNoted(storage: StorageView, namespace: Uuid, mount: Uuid): boolean {
-  return storage.has({ namespace, mount, kind: mountedKind.hold }, CREATED);
 }
 
 export function digestOf(text: string): string {

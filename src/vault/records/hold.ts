@@ -86,8 +86,27 @@ export function requireNotHeld(storage: Pick<StorageView, 'get'>, mount: Mount):
   );
 }
 
-export function beginHold(storage: StorageTransaction, mount: Mount, oldId: string): void {
-  storage.put(mount.area(mountedKind.hold), HOLD, encodeRecord({ oldId }));
+/** @param isNew an import has just created the mount. The hold remembers that, also when it is begun again. */
+export function beginHold(
+  storage: StorageTransaction,
+  mount: Mount,
+  oldId: string,
+  isNew = false,
+): void {
+  const area = mount.area(mountedKind.hold);
+  const isCreated = isNew || isCreationNoted(storage, area);
+  storage.put(area, HOLD, encodeRecord({ oldId, ...(isCreated && { isCreated }) }));
+}
+
+/** False for a mount that an earlier release has imported, and after the cut-over. */
+export function isCreationNoted(
+  storage: Pick<StorageView, 'get'>,
+  mount: Omit<RecordArea, 'kind'>,
+): boolean {
+  const bytes = storage.get({ ...mount, kind: mountedKind.hold }, HOLD);
+  return (
+    bytes !== undefined && decodeRecord<{ readonly isCreated?: true }>(bytes).isCreated === true
+  );
 }
 
 export function endHold(storage: StorageTransaction, mount: Mount): void {

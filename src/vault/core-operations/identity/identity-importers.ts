@@ -35,8 +35,8 @@ import {
 } from '../../identity/identity-records.ts';
 import { aliasName, groupAliasKey } from '../../identity/names.ts';
 import { requireOuterCapacity, withOuterMembers } from '../../identity/outer-members.ts';
-import { isCreationNoted } from '../../mounts/import-notes.ts';
 import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
+import { isCreationNoted } from '../../records/hold.ts';
 import { encodeRecord } from '../../records/record-areas.ts';
 import { checkIdentityName, policiesOf } from './identity-settings.ts';
 import { mountOfAccessor } from './mount-of-accessor.ts';
@@ -216,10 +216,8 @@ async function methodsOf(c: ImportContext, sent: readonly Sent<GroupAlias>[]): P
   const ids: string[] = [];
   for (const alias of sent) {
     const { mount } = await located(c, alias);
-    if (
-      mount.uuid !== TOKEN_MOUNT.uuid &&
-      isCreationNoted(c.storage, c.namespace.uuid, fromHex(mount.uuid))
-    )
+    if (mount.uuid === TOKEN_MOUNT.uuid) continue;
+    if (isCreationNoted(c.storage, { namespace: c.namespace.uuid, mount: fromHex(mount.uuid) }))
       ids.push(mount.uuid);
   }
   return ids.join();

@@ -2,7 +2,6 @@ import { isSealWrapped } from '../../../barrier/index.ts';
 import { fromHex, hasCode, invalidRequest } from '../../../lib/index.ts';
 import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { addMount, pluginFor } from '../../mounts/add-mount.ts';
-import { noteCreation } from '../../mounts/import-notes.ts';
 import { mountAt } from '../../mounts/mount-at.ts';
 import { kindOfPath, namedMount, readMount } from '../../mounts/mount-path.ts';
 import { refuseNameOfNamespace } from '../../mounts/name-of-namespace.ts';
@@ -98,9 +97,7 @@ export function mountImporter(deps: {
       };
       storage.put(systemArea(namespace, systemKind.mount), path.split('/'), encodeRecord(record));
       if (!SHARED_TYPES.includes(plugin.type))
-        beginHold(storage, mountRef(namespace, path, record), mount.id);
-      if (!isHere && named.kind === 'auth')
-        noteCreation(storage, mountRef(namespace, path, record));
+        beginHold(storage, mountRef(namespace, path, record), mount.id, !isHere);
       if (!isHere && external !== undefined && named.kind === 'auth')
         setLoginsClosed(storage, mountRef(namespace, path, record), true);
     },

@@ -2,10 +2,11 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { utf8Bytes } from '../../../../src/lib/index.ts';
 import { userpass } from '../../../../src/plugins/auth/index.ts';
+import { awaitsCutOver } from '../../../../src/vault/core-operations/import/awaits-cut-over.ts';
 import { ImportNotes } from '../../../../src/vault/mounts/import-notes.ts';
 import { mountAt } from '../../../../src/vault/mounts/mount-at.ts';
 import { mountedKind } from '../../../../src/vault/records/lease-record.ts';
-import { ROOT_NAMESPACE } from '../../../../src/vault/records/record-areas.ts';
+import { encodeRecord, ROOT_NAMESPACE } from '../../../../src/vault/records/record-areas.ts';
 import { unstored } from '../../../../src/vault/records/token-record.ts';
 import { importedToken } from '../../../../src/vault/tokens/token-importer.ts';
 import { dropToken, readToken } from '../../../../src/vault/tokens/token-store.ts';
@@ -80,7 +81,7 @@ async function importedEarlier({ isTokenRevoked = false } = {}) {
     notes.write(storage, { importer: item.importer, name: item.name, digest, run });
   }
   const method = mountAt(storage, ROOT_NAMESPACE, 'auth/people')?.mount;
-  if (method) storage.delete(method.area(mountedKind.hold), ['created']);
+  if (method) storage.put(method.area(mountedKind.hold), ['hold'], encodeRecord({ oldId: 'old' }));
   const location = importedToken(storage, { namespace: '', accessor: ACCESSOR });
   const stored = location && readToken(storage, location);
   if (location && stored && isTokenRevoked) dropToken(storage, location, stored);
@@ -108,4 +109,11 @@ it('a deleted alias stays deleted, unless its auth method is imported again', as
   await v.call('namespace.disableAuth', { path: 'people' });
   await repeat();
   expect(await aliases()).toHaveLength(2);
+
+  // The cut-over leaves nothing that the next import would take for its own.
+  await v.call('import.finish', { run: 3 });
+  await v.call('import.cutOver', {});
+  await v.call('import.begin', { source: 'next', index: 1 });
+  using view = v.core.storage.view();
+  expect(await awaitsCutOver(view, { uuid: ROOT_NAMESPACE, path: '' })).toBe(false);
 });
