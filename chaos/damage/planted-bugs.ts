@@ -10,7 +10,7 @@ export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
     'unchecked-leader',
     [
       {
-        file: 'server/cluster/integrity/witnesses',
+        file: 'server/cluster/integrity/cross-checks',
         search: '(store.checkedAtMs !== undefined && !store.adoptsSums) ||',
         replacement: 'store.revision > 0 ||',
       },

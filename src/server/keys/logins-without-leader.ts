@@ -10,13 +10,13 @@ import {
   writeAtomically,
 } from '../../lib/index.ts';
 import { decodePinState, PIN_RECORDS, REJECTED_MAX, type SealRecords } from '../../seal/index.ts';
-import type { PeerStatement, Witness } from '../cluster/peers/expired-callers.ts';
+import type { MemberStatement, PeerStatement } from '../cluster/peers/expired-callers.ts';
 import type { SystemRecords } from '../cluster/records/system-records.ts';
 import { externalRecords } from './open-root.ts';
 
 type Notes = Map<string, Uint8Array | undefined>;
 /** @throws StrongroomError if too few members respond. */
-type AskOthers = () => Promise<readonly Witness[]>;
+type AskOthers = () => Promise<readonly MemberStatement[]>;
 
 /** A damaged file counts as empty, like a damaged record of logins. */
 const fileSchema = z.record(z.string(), z.string()).catch({});
@@ -96,16 +96,16 @@ export class LoginsWithoutLeader {
   async #claim(name: string): Promise<void> {
     if (this.#granted.has(name)) return;
     this.#claimed.add(name);
-    const witnesses = await this.#askOthers();
+    const statements = await this.#askOthers();
     const known = this.#rejected(name);
-    const reported = new Set(witnesses.flatMap(({ logins }) => logins[name]?.rejected ?? []));
+    const reported = new Set(statements.flatMap(({ logins }) => logins[name]?.rejected ?? []));
     const rejected = [...new Set([...known, ...reported])].slice(-REJECTED_MAX);
     if (known.length < REJECTED_MAX && rejected.length > known.length) {
       const adopted = { ...decodePinState(this.records.read(name)), rejected };
       await this.#store(name, utf8Bytes(JSON.stringify(adopted)));
       throw new StrongroomError('store.conflict', 'Another node knows of a refused PIN');
     }
-    const other = witnesses.find(({ logins }) => logins[name]?.isClaimed === true);
+    const other = statements.find(({ logins }) => logins[name]?.isClaimed === true);
     if (other === undefined) return void this.#granted.add(name);
     this.#claimed.delete(name);
     throw new StrongroomError('hsm.unavailable', `Node ${other.node} is logging in to the token`);

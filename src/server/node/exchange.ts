@@ -4,7 +4,7 @@ import type { Seal } from '../../seal/index.ts';
 import type { Vault } from '../../vault/index.ts';
 import { HeadKeeper } from '../audit/heads/head-keeper.ts';
 import { BackupTurns } from '../backups/backup-turns.ts';
-import { testify } from '../cluster/integrity/witnesses.ts';
+import { answerCrossCheck } from '../cluster/integrity/cross-checks.ts';
 import { handleNodes } from '../cluster/peers/handle-nodes.ts';
 import { peerChannelCredentials } from '../cluster/peers/peer-credentials.ts';
 import {
@@ -139,7 +139,7 @@ function workOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers['work'
         return foundation.integrity.checks.progress(request);
       case 'witness':
         refuseSalvaged(foundation);
-        return testify(foundation.store, request);
+        return answerCrossCheck(foundation.store, request);
       case 'audit-head':
         return heads.accept(from, request.head);
       case 'rule-uses':

@@ -5,9 +5,9 @@ import { LoginsWithoutLeader } from '../keys/logins-without-leader.ts';
 import { SigningSeal, withBarrier } from '../keys/signing-seal.ts';
 import { slotConfigOf } from '../keys/slots.ts';
 import type { AuthorityFollower } from '../members/ca-rotation/authority-follower.ts';
+import { askMembers, votersOf } from '../members/renewal/ask-members.ts';
 import { SelfRenewal } from '../members/renewal/self-renewal.ts';
 import { TemporaryCertificate } from '../members/renewal/temporary-certificate.ts';
-import { askWitnesses, votersOf } from '../members/renewal/witnesses.ts';
 import type { Core } from './open-core.ts';
 
 /**
@@ -21,8 +21,8 @@ export async function openSelfRenewal(
 ): Promise<void> {
   const { config, live, records, peers, keyring, issuer, clock, closers } = core;
   const logins = await LoginsWithoutLeader.open(config.dataDir, records, async () => {
-    const { witnesses, obstacle } = await askWitnesses(core);
-    if (obstacle === undefined) return witnesses;
+    const { statements, obstacle } = await askMembers(core);
+    if (obstacle === undefined) return statements;
     throw new StrongroomError('replication.unreachable', `Cannot log in yet: ${obstacle}`);
   });
   peers.port.answerExpired(() => ({
@@ -46,7 +46,7 @@ export async function openSelfRenewal(
     if (!hasExpired(peers.tls().certificatePem, clock.wallMs())) return;
     await runGuarded(core, 'expired-certificate', async () => {
       // No majority is needed, because custodians may visit the nodes one after the other.
-      if ((await askWitnesses(core)).isContradicted) return;
+      if ((await askMembers(core)).isContradicted) return;
       await withBarrier(core, root, (own) => renewal.renewWith(own));
     });
   });

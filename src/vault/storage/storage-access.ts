@@ -19,7 +19,7 @@ export interface StorageAccess {
   aside(): StorageAccess;
   /**
    * Storage for reads that authorise a request, and that its transaction doesn't list. An unchecked leader needs a
-   * witness for them (`docs/design/state-checks.md`).
+   * cross-check for them (`docs/design/state-checks.md`).
    */
   authorising(): StorageAccess;
 }

@@ -1,4 +1,4 @@
-/** An unchecked leader has a witness confirm the records that a write lists, and those that were read to authorise it. */
+/** An unchecked leader has a cross-check confirm the records that a write lists, and those that were read to authorise it. */
 import { expect, onTestFinished, test } from 'vitest';
 import { isInMount, namespaceOfKey } from '../../../src/barrier/index.ts';
 import { hex } from '../../../src/lib/index.ts';
@@ -10,8 +10,8 @@ import { creation } from '../../plugins/engines/kmip/wire-client.ts';
 
 type Step = () => Promise<unknown>;
 
-/** Returns the keys in mounts that a withdrawal changes, and that a witness would have compared for the request. */
-async function witnessed(v: VaultFixture, request: Step, withdraw: Step): Promise<string[]> {
+/** Returns the keys in mounts that a withdrawal changes, and that a cross-check would have compared for the request. */
+async function crossChecked(v: VaultFixture, request: Step, withdraw: Step): Promise<string[]> {
   const confirmed = new Set<string>();
   v.store.onRead = (key, authorises) => void (authorises && confirmed.add(hex(key)));
   v.proposals.length = 0;
@@ -35,7 +35,7 @@ async function vaultWith(type: string): Promise<VaultFixture> {
   return v;
 }
 
-test('the user behind a batch token needs a witness', async () => {
+test('the user behind a batch token needs a cross-check', async () => {
   const v = await vaultWith('userpass');
   const user = { mount: 'userpass', user: 'ana' };
   const password = 'a long enough password';
@@ -44,10 +44,10 @@ test('the user behind a batch token needs a witness', async () => {
   await v.call('userpass.putUser', { ...user, ...settings, password });
   const { token } = await v.call('userpass.login', { ...user, password });
   const write = () => v.call('kv.put', { mount: 'secret', path: 'db', data: json({}) }, { token });
-  expect(await witnessed(v, write, () => v.call('userpass.deleteUser', user))).not.toEqual([]);
+  expect(await crossChecked(v, write, () => v.call('userpass.deleteUser', user))).not.toEqual([]);
 });
 
-test('the role behind the renewal of a token needs a witness', async () => {
+test('the role behind the renewal of a token needs a cross-check', async () => {
   const v = await vaultWith('approle');
   const role = { mount: 'approle', role: 'app' };
   await v.call('approle.putRole', role);
@@ -55,12 +55,12 @@ test('the role behind the renewal of a token needs a witness', async () => {
   const { secretId } = await v.call('approle.createSecretId', role);
   const { token } = await v.call('approle.login', { mount: 'approle', roleId, secretId });
   const renew = () => v.call('token.renewSelf', {}, { token });
-  expect(await witnessed(v, renew, () => v.call('approle.deleteRole', role))).not.toEqual([]);
+  expect(await crossChecked(v, renew, () => v.call('approle.deleteRole', role))).not.toEqual([]);
 });
 
-test('the certificate of a KMIP client needs a witness', async () => {
+test('the certificate of a KMIP client needs a cross-check', async () => {
   const { v, client, credential } = await servedVault();
   const { certificate } = credential;
   const revoke = () => v.call('kmip.revokeCredential', { ...inRole, certificate });
-  expect(await witnessed(v, () => client.batch([creation()]), revoke)).not.toEqual([]);
+  expect(await crossChecked(v, () => client.batch([creation()]), revoke)).not.toEqual([]);
 });

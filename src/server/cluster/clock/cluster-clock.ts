@@ -16,7 +16,7 @@ const OFF_MS = 3_600_000;
 const STEP_MS_MIN = 50;
 
 /**
- * The standing of a clock as a witness. `steady`: the voters have confirmed it, and it has not jumped since. `started`:
+ * The standing of a clock as a reference for others. `steady`: the voters have confirmed it, and it has not jumped since. `started`:
  * nobody has confirmed it yet. `doubted`: it has jumped lately, or the voters contradict it.
  */
 export type ClockStanding = 'steady' | 'started' | 'doubted';
@@ -68,7 +68,7 @@ export class ClusterClock implements Clock {
   #doubt: Doubt | undefined;
   #isConfirmed = false;
   /** The monotonic time since which no voter has said anything about the time in use. */
-  #unwitnessedSinceMs: number | undefined;
+  #unconfirmedSinceMs: number | undefined;
   #moves = 0;
   readonly #compared = deferred<void>();
 
@@ -159,7 +159,7 @@ export class ClusterClock implements Clock {
     this.wallMs();
     this.#isIsolated = isIsolated;
     if (!isIsolated) return;
-    this.#unwitnessedSinceMs = undefined;
+    this.#unconfirmedSinceMs = undefined;
     this.#undecidedSinceMs = undefined;
     this.#skip(skippedBy(this.#judgedLeadMs, this.#seenLeadMs, this.#leadMs));
     this.#useResumed();
@@ -197,7 +197,7 @@ export class ClusterClock implements Clock {
 
   /**
    * Chooses the time from the clocks of the other voters that have answered.
-   * @param leads a leader never follows a jump without a witness, because its machine cannot have slept for long.
+   * @param leads a leader never follows a jump that no other clock confirms, because its machine cannot have slept for long.
    * @returns whether they decided it.
    */
   compare(others: readonly ClockReading[], leads = false): boolean {
@@ -206,17 +206,17 @@ export class ClusterClock implements Clock {
     const own = { leadMs: this.#machineLeadMs(), standing: this.standing() };
     const chosen = chosenAmong(own, others, voters);
     if (chosen === undefined) {
-      if (!leads && !this.#isIsolated) this.#followIfUnwitnessed(others);
+      if (!leads && !this.#isIsolated) this.#followIfUnconfirmed(others);
       this.#keepDoubtIfContradicted(others);
       return false;
     }
-    this.#unwitnessedSinceMs = undefined;
+    this.#unconfirmedSinceMs = undefined;
     this.#resumed = undefined;
     this.#moveTo(chosen.leadMs);
     this.#unjudgedMs = 0;
     this.#noteJudged(own.leadMs);
-    const witnesses = others.filter(({ leadMs }) => agree(leadMs, chosen.leadMs));
-    const has = (wanted: ClockStanding) => witnesses.some(({ standing }) => standing === wanted);
+    const agreeing = others.filter(({ leadMs }) => agree(leadMs, chosen.leadMs));
+    const has = (wanted: ClockStanding) => agreeing.some(({ standing }) => standing === wanted);
     // Clocks that jumped together may have one wrong source, so they do not end each other's doubt.
     const isProved = has('steady') || (has('started') && this.#doubt?.isOfStart !== false);
     if (isProved) this.#doubt = undefined;
@@ -276,15 +276,15 @@ export class ClusterClock implements Clock {
     this.#resumed = undefined;
   }
 
-  /** Without any witness for a long time, the machine's clock is the better guess, because the machine may have slept. */
-  #followIfUnwitnessed(others: readonly ClockReading[]): void {
+  /** Without another clock for a long time, the machine's clock is the better guess, because the machine may have slept. */
+  #followIfUnconfirmed(others: readonly ClockReading[]): void {
     const isSettled = this.errorMs() === 0 && this.unjudgedMs === 0;
     if (isSettled || others.some(({ leadMs }) => agree(leadMs, this.#leadMs))) {
-      this.#unwitnessedSinceMs = undefined;
+      this.#unconfirmedSinceMs = undefined;
       return;
     }
-    this.#unwitnessedSinceMs ??= this.monotonicMs();
-    if (this.monotonicMs() - this.#unwitnessedSinceMs < DOUBT_MS) return;
+    this.#unconfirmedSinceMs ??= this.monotonicMs();
+    if (this.monotonicMs() - this.#unconfirmedSinceMs < DOUBT_MS) return;
     this.#moveTo(this.#machineLeadMs());
     this.#unjudgedMs = 0;
   }

@@ -34,7 +34,7 @@ const statementSchema = z.object({
 export type PeerStatement = z.infer<typeof statementSchema>;
 
 /** A statement, and the node that made it. */
-export interface Witness extends PeerStatement {
+export interface MemberStatement extends PeerStatement {
   readonly node: number;
   /** Whether its own certificate is valid. Otherwise an old disk is enough to pose as it. */
   readonly isCertified: boolean;
@@ -59,11 +59,11 @@ export function answerExpired(
 }
 
 /** @returns the statement of the node at this address, or why there is none. */
-export function askAsExpired(address: string, tls: NodeTls): Promise<Witness | string> {
+export function askAsExpired(address: string, tls: NodeTls): Promise<MemberStatement | string> {
   return new Promise((resolve) => {
     const socket = connectTcp(splitAddress(address));
     const timer = setTimeout(() => end('it does not respond'), RESPONSE_MS);
-    const end = (outcome: Witness | string) => {
+    const end = (outcome: MemberStatement | string) => {
       clearTimeout(timer);
       socket.destroy();
       resolve(outcome);
@@ -80,7 +80,11 @@ export function askAsExpired(address: string, tls: NodeTls): Promise<Witness | s
   });
 }
 
-function readStatement(secure: TLSSocket, tls: NodeTls, end: (outcome: Witness | string) => void) {
+function readStatement(
+  secure: TLSSocket,
+  tls: NodeTls,
+  end: (outcome: MemberStatement | string) => void,
+) {
   const node = nodeBehind(secure, tls)?.node;
   if (node === undefined) return end('it has another CA; if that was replaced, replace this node');
   const { validTo = '' } = secure.getPeerX509Certificate() ?? {};

@@ -145,7 +145,7 @@ const deliverySchema = z.strictObject({
 /** Maximum number of traces in one request. */
 export const TRACES_AT_ONCE = 200;
 
-/** Maximum number of keys and ranges in one request to a witness. */
+/** Maximum number of keys and ranges in one cross-check. */
 export const READS_AT_ONCE = 500;
 
 /** The requests that nodes send to one another, except those that they forward for clients. */
@@ -170,7 +170,7 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
   }),
   /** Starts a check of the node's state, or queries its progress. */
   z.strictObject({ kind: z.literal('verify'), start: z.boolean() }),
-  /** Queries the revisions of records: see `Witnesses`. A read is a key in base64, or two with a space for a range. */
+  /** A cross-check of revisions, under the name that 0.4.0 sends. A read is a key in base64, or two with a space for a range. */
   z.strictObject({
     kind: z.literal('witness'),
     revision: z.number().int().nonnegative(),
@@ -246,7 +246,7 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
   }),
 ]);
 
-/** The response to `witness`. */
+/** The response to a cross-check. */
 export const testimonySchema = z.object({
   revision: z.number(),
   fingerprints: z.array(z.number()),

@@ -7,7 +7,7 @@
  * - a stolen or lost disk, because an expired certificate only gets a statement (`expired-callers.ts`), and a state
  *   without an HSM or shares signs nothing.
  * - a removed node or a replaced CA, because `PeerGate` refuses them whatever they sign. They don't log in to the HSM
- *   either, because a majority of the voters must respond, and one refusal is enough (`witnesses.ts`).
+ *   either, because a majority of the voters must respond, and one refusal is enough (`ask-members.ts`).
  * - a wrong clock, because that majority must have the same time, and the certificate is also valid by the time before.
  * - a replaced leader or a restore, because nothing replicated is written, and a restore retains the CA. The certificate
  *   has the names and the role of the expired one, so an old state grants nothing new.
@@ -21,8 +21,8 @@ import { removed } from '../../cluster/records/members.ts';
 import type { AuthorityFollower } from '../ca-rotation/authority-follower.ts';
 import type { CertificateIssuer } from '../certificate-issuer.ts';
 import { retire } from '../removal/removal.ts';
+import { askMembers } from './ask-members.ts';
 import type { TemporaryCertificate } from './temporary-certificate.ts';
-import { askWitnesses } from './witnesses.ts';
 
 const LOOK_MS = 1_000;
 
@@ -58,7 +58,7 @@ export class SelfRenewal implements AsyncDisposable {
     });
   }
 
-  /** Signs a certificate if the present one has expired. The caller has asked the witnesses. */
+  /** Signs a certificate if the present one has expired. The caller has asked the other members. */
   async renewWith(barrier: Barrier): Promise<void> {
     const { authority, issuer, temporary } = this.#deps;
     const machineMs = this.#parts.clock.machineMs();
@@ -92,7 +92,7 @@ export class SelfRenewal implements AsyncDisposable {
   /** @returns why the certificate was not renewed. */
   async #renew(): Promise<string | undefined> {
     const { config, identity, end } = this.#parts;
-    const { obstacle, isRemoved } = await askWitnesses(this.#parts);
+    const { obstacle, isRemoved } = await askMembers(this.#parts);
     if (isRemoved) {
       await retire(config.dataDir, identity.node);
       end(removed(identity.node));

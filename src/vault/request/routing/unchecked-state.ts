@@ -1,6 +1,6 @@
 /**
  * Until a node has checked its state, that may contain a revoked token or a deleted role. Each commit then waits for a
- * witness (`docs/design/state-checks.md`). A node that doesn't lead has no witnesses.
+ * cross-check (`docs/design/state-checks.md`). A node that doesn't lead has no cross-checks.
  */
 import type { VaultBackend } from '../../contract/vault-backend.ts';
 import type { RequestDeps } from '../request-deps.ts';

@@ -5,7 +5,7 @@
  *
  * Once for each request, after it was authorised and audited:
  *
- *  1. On a leader whose state is not checked yet, a witness confirms what has authorised it (`confirmAuthority`).
+ *  1. On a leader whose state is not checked yet, a cross-check confirms what has authorised it (`confirmAuthority`).
  *  2. Under dual control, the custodians have consented (`authorisation/consented.ts`).
  *
  * Once it has its latch, unless it is a retry that gets the first response (`beforeStart`):
@@ -23,14 +23,14 @@
  *
  *  8. Key material that it would lose is retained (`deleted-items/key-watch.ts`).
  *  9. A write or login that has paused, or waited for its latch, another server or an earlier attempt, is still authorised.
- * 10. If it has nothing to commit, a witness confirms its reads, and a majority confirms the leader. It ends here.
+ * 10. If it has nothing to commit, a cross-check confirms its reads, and a majority confirms the leader. It ends here.
  * 11. It fits into the tenant's limits.
  * 12. It fits into the budget of a nearly full disk.
  *
  * On the way to the log:
  *
  * 13. It writes to no namespace that is moving to another cluster (`namespaces/moved-namespaces.ts`).
- * 14. On a leader whose state is not checked yet, a witness confirms its reads, and what has authorised it.
+ * 14. On a leader whose state is not checked yet, a cross-check confirms its reads, and what has authorised it.
  * 15. No restore is in progress, and none has begun since the request did.
  * 16. Under dual control, it has a permit for each effect, and uses up the consent.
  *
@@ -217,8 +217,8 @@ export class CommitChecks implements TransactionChecks {
     const { deps, mayCommit } = this.#shared;
     const { signal, admitted } = this.#resolved.request;
     if (authorising !== undefined) await authorising;
-    const witnessing = deps.backend.confirmReads?.(transaction, signal);
-    if (witnessing !== undefined) await witnessing;
+    const confirming = deps.backend.confirmReads?.(transaction, signal);
+    if (confirming !== undefined) await confirming;
     if (mayCommit && admitted === undefined && !this.#isProcedure)
       await proveLeadership(deps.backend, signal);
   }

@@ -161,7 +161,7 @@ describe('all voters', () => {
     for (const one of all) one.machine.wallErrorMs = FAR_MS;
     compare(...all);
     for (const one of all) expect(one.errors()).toEqual([FAR_MS, 0]);
-    // A restart forgets the jump, but does not make its clock a witness.
+    // A restart forgets the jump, but does not make its clock a reference.
     const restarted = voter(3, { errorMs: FAR_MS });
     compare(restarted, all[1], all[2]);
     for (const one of [restarted, ...all]) expect(one.errors()).toEqual([FAR_MS, 0]);

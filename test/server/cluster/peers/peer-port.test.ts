@@ -118,8 +118,8 @@ test('an expired certificate gets a statement and no call, and a removed node or
   const expired = await tlsOf(2, 365);
   const logins = { 'seal/pin/hsm': { isClaimed: false, rejected: ['a7'] } };
   port.answerExpired(() => ({ wallMs: 5, logins }));
-  const witness = { node: 1, isCertified: true, wallMs: 5 };
-  expect(await askAsExpired(address, expired)).toEqual({ ...witness, logins });
+  const statement = { node: 1, isCertified: true, wallMs: 5 };
+  expect(await askAsExpired(address, expired)).toEqual({ ...statement, logins });
   const call = await failureOf(clientOf(address, expired), '/a/b');
   expect(call).toMatchObject({ code: status.UNAVAILABLE });
 
@@ -127,7 +127,7 @@ test('an expired certificate gets a statement and no call, and a removed node or
   expect(await askAsExpired(address, { ...expired, certificatePem })).toBeTypeOf('string');
   records.delete(memberRecord(2));
   const refusal = 'cluster.removed';
-  expect(await askAsExpired(address, expired)).toEqual({ ...witness, logins: {}, refusal });
+  expect(await askAsExpired(address, expired)).toEqual({ ...statement, logins: {}, refusal });
   port.renew(await tlsOf(1, 365));
   expect(await askAsExpired(address, expired)).toMatchObject({ isCertified: false });
 });

@@ -4,10 +4,10 @@ import { invalidRequest, systemClock, utf8Bytes } from '../../../../src/lib/inde
 import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
 import type { RaftStatus } from '../../../../src/raft/index.ts';
 import {
-  testify,
-  Witnesses,
-  type WitnessesOptions,
-} from '../../../../src/server/cluster/integrity/witnesses.ts';
+  answerCrossCheck,
+  type CrossCheckOptions,
+  CrossChecks,
+} from '../../../../src/server/cluster/integrity/cross-checks.ts';
 import type { Transaction } from '../../../../src/store/index.ts';
 import { commit, open, put, rev, tempDirectory } from '../../../store/harness.ts';
 
@@ -31,7 +31,7 @@ async function openVoter() {
 }
 
 /** An unchecked leader and a follower. Further voters never answer. */
-async function group(query?: WitnessesOptions['query']) {
+async function group(query?: CrossCheckOptions['query']) {
   const leader = await openVoter();
   const follower = await openVoter();
   const proposed: Transaction[] = [];
@@ -39,24 +39,33 @@ async function group(query?: WitnessesOptions['query']) {
   const options = {
     store: leader,
     raft: { status: () => status as unknown as RaftStatus, transferLeadership: async () => {} },
-    query: vi.fn<WitnessesOptions['query']>(
+    query: vi.fn<CrossCheckOptions['query']>(
       query ??
-        ((node, request) => (node === 2 ? testify(follower, request) : new Promise(() => {}))),
+        ((node, request) =>
+          node === 2 ? answerCrossCheck(follower, request) : new Promise(() => {})),
     ),
     checkNow: vi.fn<() => void>(),
     clock: systemClock,
     log: quietLogger,
   };
-  const witnesses = new Witnesses(async (transaction, signal) => {
+  const crossChecks = new CrossChecks(async (transaction, signal) => {
     signal.throwIfAborted();
     proposed.push(transaction);
     return { kind: 'conflict', key: new Uint8Array() };
   }, options);
-  onTestFinished(() => witnesses[Symbol.dispose]());
-  return { ...options, leader, follower, proposed, status, witnesses, propose: witnesses.commit };
+  onTestFinished(() => crossChecks[Symbol.dispose]());
+  return {
+    ...options,
+    leader,
+    follower,
+    proposed,
+    status,
+    crossChecks,
+    propose: crossChecks.commit,
+  };
 }
 
-test('one witness is enough although another voter hangs, and writes keep their order', async () => {
+test('one voter is enough although another voter hangs, and writes keep their order', async () => {
   const { status, propose, proposed, query } = await group();
   status.membership.voters.push(3);
   const all = [readingKey, { reads: [], writes: [] }, readingRange];
@@ -65,12 +74,12 @@ test('one witness is enough although another voter hangs, and writes keep their 
   expect(query).toHaveBeenCalledTimes(2);
 });
 
-test('a write that changes nothing is confirmed by a witness, and fails if the leader steps down without one', async () => {
-  const { leader, follower, witnesses, status, proposed, query } = await group();
-  await witnesses.confirmReads(readingKey, never);
+test('a write that changes nothing is confirmed by a cross-check, and fails if the leader steps down without one', async () => {
+  const { leader, follower, crossChecks, status, proposed, query } = await group();
+  await crossChecks.confirmReads(readingKey, never);
   commit(leader, { writes: [] });
   commit(follower, { writes: [put('a', 'new')] });
-  const contradicted = witnesses.confirmReads(readingKey, never);
+  const contradicted = crossChecks.confirmReads(readingKey, never);
   await expect.poll(() => query.mock.calls.length).toBeGreaterThan(2);
   status.role = 'follower';
   await expect(contradicted).rejects.toMatchObject({ code: 'raft.not-leader' });
@@ -96,7 +105,7 @@ test.each([
   },
 );
 
-test('what a follower has read needs a witness once it leads, although no write lists it', async () => {
+test('what a follower has read needs a cross-check once it leads, although no write lists it', async () => {
   const { leader, follower, status, propose, proposed, checkNow } = await group();
   commit(leader, { writes: [] });
   commit(follower, { writes: [{ kind: 'put', key: systemKey('rule'), value: utf8Bytes('new') }] });
@@ -112,7 +121,7 @@ test('what a follower has read needs a witness once it leads, although no write 
   expect(proposed).toEqual([]);
 });
 
-test('a node that has read too much for a witness finishes its check before it writes, and then notes nothing', async () => {
+test('a node that has read too much for a cross-check finishes its check before it writes, and then notes nothing', async () => {
   const { leader, propose, proposed, query, checkNow } = await group();
   using view = leader.view();
   for (let at = 0; at < 30_000; at++) view.get(systemKey(String(at)));
@@ -125,7 +134,7 @@ test('a node that has read too much for a witness finishes its check before it w
   expect(leader.onRead).toBeUndefined();
 });
 
-test('a leader without a witness proposes once its own check has passed, and asks nobody afterwards', async () => {
+test('a leader without a cross-check proposes once its own check has passed, and asks nobody afterwards', async () => {
   const { leader, propose, proposed, query } = await group(() => Promise.reject(new Error('down')));
   const result = propose(readingKey, never);
   await vi.waitFor(() => expect(query.mock.calls.length).toBeGreaterThan(1));
@@ -141,7 +150,7 @@ test('a voter that fails does not overrule one that objects, and a cancelled wri
   const { leader, follower, status, propose, proposed, query } = await group();
   status.membership.voters.push(3);
   query.mockImplementation((node, request) =>
-    node === 2 ? testify(follower, request) : Promise.reject(invalidRequest('unknown')),
+    node === 2 ? answerCrossCheck(follower, request) : Promise.reject(invalidRequest('unknown')),
   );
   commit(leader, { writes: [] });
   commit(follower, { writes: [put('a', 'new')] });

@@ -4,7 +4,7 @@
  *
  * A transaction doesn't list what allowed it, because tokens, identities, policies and mounts come from caches. So an
  * unchecked voter notes each record that it reads outside the mounts, or to authorise a request, and its next write
- * needs a witness for those, too. Once is enough for each, because from then on only the log changes it.
+ * needs a cross-check for those, too. Once is enough for each, because from then on only the log changes it.
  *
  * `docs/design/state-checks.md` says why this is safe.
  */
@@ -31,20 +31,24 @@ const RESPONSE_MS = 2_000;
 const AGAIN_MS = 50;
 /** A listed range is compared up to this many records, which is a usual page of a list. */
 const RANGE_RECORDS_MAX = 1_000;
-/** Writes wait this long for a witness before the leader hurries its own check. */
+/** Writes wait this long for a cross-check before the leader hurries its own check. */
 const STALL_MS = 1_000;
 /** More noted records would hold up the first write of a new leader, so the node finishes its check instead. */
 const NOTED_MAX = 20_000;
 /** Every write depends on these records, although it doesn't list them yet. */
 const IMPLIED_KEYS = [RESTORING_RECORD, KEYRING_RECORD].map((name) => systemKey(name));
 
-type WitnessRequest = Extract<PeerRequest, { kind: 'witness' }>;
-type Testimony = Awaited<ReturnType<typeof testify>>;
+type CrossCheckRequest = Extract<PeerRequest, { kind: 'witness' }>;
+type Comparison = Awaited<ReturnType<typeof answerCrossCheck>>;
 
-export interface WitnessesOptions {
+export interface CrossCheckOptions {
   readonly store: Store;
   readonly raft: Pick<RaftNode, 'status' | 'transferLeadership'>;
-  readonly query: (node: number, request: WitnessRequest, signal: AbortSignal) => Promise<unknown>;
+  readonly query: (
+    node: number,
+    request: CrossCheckRequest,
+    signal: AbortSignal,
+  ) => Promise<unknown>;
   /** Checks this node's state at full speed. */
   readonly checkNow: () => void;
   readonly clock: Clock;
@@ -56,18 +60,18 @@ interface Waiting {
   readonly turn: Deferred<void>;
 }
 
-export class Witnesses implements Disposable {
-  readonly #options: WitnessesOptions;
+export class CrossChecks implements Disposable {
+  readonly #options: CrossCheckOptions;
   readonly #commit: SystemCommit;
   #isStopped = false;
   /** In the order of their arrival, which is also that of their proposals. */
   readonly #waiting = new Set<Waiting>();
   #isWorking = false;
-  /** The keys that were read and have no witness yet. After an overflow, only the check can vouch for the state. */
+  /** The keys that were read and have no cross-check yet. After an overflow, only the check can vouch for the state. */
   readonly #noted = new Set<string>();
   #hasOverflowed = false;
 
-  constructor(commit: SystemCommit, options: WitnessesOptions) {
+  constructor(commit: SystemCommit, options: CrossCheckOptions) {
     this.#commit = commit;
     this.#options = options;
     options.store.onRead = (key, authorises) => this.#note(key, authorises);
@@ -76,7 +80,7 @@ export class Witnesses implements Disposable {
   readonly commit: SystemCommit = (transaction, signal) =>
     (this.#waiting.size === 0 && this.#candidates().length === 0) || signal.aborted
       ? this.#commit(transaction, signal)
-      : this.#whenWitnessed(transaction, signal, () => this.#commit(transaction, signal));
+      : this.#whenConfirmed(transaction, signal, () => this.#commit(transaction, signal));
 
   /** For work without a commit, such as the deletion of a record that this node lacks, or a call of another server. */
   readonly confirmReads = (
@@ -85,7 +89,7 @@ export class Witnesses implements Disposable {
   ): Promise<void> | undefined =>
     this.#candidates().length === 0
       ? undefined
-      : this.#whenWitnessed(transaction, signal, async () => {
+      : this.#whenConfirmed(transaction, signal, async () => {
           signal.throwIfAborted();
           if (this.#isStopped || this.#options.raft.status().role !== 'leader')
             throw leaderChanged();
@@ -112,14 +116,14 @@ export class Witnesses implements Disposable {
     }
   }
 
-  /** The voters that can be witnesses; none if none is needed. Raft refuses the proposals of a node that doesn't lead. */
+  /** The voters that can confirm reads; none if none is needed. Raft refuses the proposals of a node that doesn't lead. */
   #candidates(): readonly number[] {
     if (this.#needsNone) return [];
     const { node, role, membership } = this.#options.raft.status();
     return role === 'leader' ? membership.voters.filter((voter) => voter !== node) : [];
   }
 
-  async #whenWitnessed<T>(
+  async #whenConfirmed<T>(
     transaction: Transaction,
     signal: Cancellation,
     finish: () => Promise<T>,
@@ -155,7 +159,7 @@ export class Witnesses implements Disposable {
     this.#isWorking = false;
   }
 
-  /** Resolves when each read has a witness, or needs none any more. */
+  /** Resolves when each read has a cross-check, or needs none any more. */
   async #confirm(batch: readonly Waiting[]): Promise<void> {
     const { store, clock } = this.#options;
     const settled = new Set<string>();
@@ -215,11 +219,11 @@ export class Witnesses implements Disposable {
     return responses;
   }
 
-  /** A read whose records have changed since needs no witness, because its write conflicts on every node. */
+  /** A read whose records have changed since needs no cross-check, because its write conflicts on every node. */
   async #settleChanged(
     settled: Set<string>,
     reads: readonly string[],
-    before: Testimony,
+    before: Comparison,
   ): Promise<void> {
     const now = await fingerprintsOf(this.#options.store, reads);
     for (const [at, read] of reads.entries())
@@ -228,7 +232,7 @@ export class Witnesses implements Disposable {
 }
 
 /** Answers a leader. A voter that is behind waits, because it may rightly have the leader's old record. */
-export async function testify(store: Store, { revision, reads }: WitnessRequest) {
+export async function answerCrossCheck(store: Store, { revision, reads }: CrossCheckRequest) {
   using limit = withTimeout(new CancelSource(), RESPONSE_MS);
   await store.whenApplied(revision as Revision, limit);
   return await fingerprintsOf(store, reads);

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import type { Witness } from '../../../../src/server/cluster/peers/expired-callers.ts';
-import { weigh } from '../../../../src/server/members/renewal/witnesses.ts';
+import type { MemberStatement } from '../../../../src/server/cluster/peers/expired-callers.ts';
+import { weigh } from '../../../../src/server/members/renewal/ask-members.ts';
 
 const YEAR_MS = 365 * 86_400_000;
-const from = (node: number, more: Partial<Witness> = {}) => ({
+const from = (node: number, more: Partial<MemberStatement> = {}) => ({
   name: `n${node}`,
   response: { node, wallMs: 0, isCertified: true, logins: {}, ...more },
 });
 
-it('a voter that missed removals counts the voters that a witness reports, if they include it', () => {
+it('a voter that missed removals counts the voters that a member reports, if they include it', () => {
   const after = (voters: number[]) => weigh(3, [2, 3, 4, 5], [from(1, { voters })], 0).obstacle;
   expect(after([1, 3])).toBeUndefined();
   expect(after([1])).toContain('a majority of the voters');
@@ -16,8 +16,8 @@ it('a voter that missed removals counts the voters that a witness reports, if th
 
 it('an outdated list of voters does not overrule those that report another time', () => {
   const outdated = from(2, { wallMs: YEAR_MS, voters: [1, 2, 3] });
-  const witnesses = [outdated, from(3), from(4), from(5)];
-  expect(weigh(1, [1, 2, 3, 4, 5], witnesses, YEAR_MS).isContradicted).toBe(true);
+  const statements = [outdated, from(3), from(4), from(5)];
+  expect(weigh(1, [1, 2, 3, 4, 5], statements, YEAR_MS).isContradicted).toBe(true);
   expect(weigh(1, [1, 2, 3], [from(2, { voters: [1] })], YEAR_MS).obstacle).toContain('differs');
 });
 
@@ -26,7 +26,7 @@ it('a member without a vote does not confirm the time', () => {
   expect(weigh(1, [1, 2, 3], [from(2)], 0).obstacle).toBeUndefined();
 });
 
-it('shares renew a certificate without witnesses, but not against them', () => {
+it('shares renew a certificate without other members, but not against them', () => {
   expect(weigh(1, [1, 2, 3], [], 0).isContradicted).toBe(false);
   expect(weigh(1, [1, 2, 3], [from(2), from(3)], YEAR_MS).isContradicted).toBe(true);
   const refusal = 'cluster.removed';
