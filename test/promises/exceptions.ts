@@ -77,6 +77,16 @@ export const BREAKS: readonly Break[] = [
       ].join('|'),
     ),
   },
+  {
+    after: '3dad9d2c0',
+    step: 'The meaning of 0.2.0 is written into its policies and roles',
+    what: /[eE]arlier-?[mM]eaning/,
+  },
+  {
+    after: '3dad9d2c0',
+    step: "`kv restore` uploads the backup, and needs the command of the leader's release",
+    what: /[rR]estoreSecrets|\bCluster(?:RestoredSecret|KeyRange|SealRecord|StoredRecord)\b/,
+  },
 ];
 
 /** Settings that 0.2.0 and 0.2.1 read differently, so that no later release can agree with both. */
