@@ -6,7 +6,7 @@ import { afterAll, TestRunner } from 'vitest';
 
 declare module 'vitest' {
   interface TaskMeta {
-    /** The pages that a test file has read, and the folders that it has copied. */
+    /** The pages that a test file has read, and the folders that it has copied or linked to. */
     reads?: readonly string[];
   }
 }
@@ -18,7 +18,7 @@ const ofHelpers = new Set<string>();
 
 /**
  * Records which pages the current test file reads, for `SourceKeys`. It doesn't see what other processes read, so a
- * test gives them a copy of the pages.
+ * test gives them a copy of the pages, or a link to them.
  */
 export function recordReadPages(): void {
   const { file } = TestRunner.getCurrentSuite();
@@ -51,6 +51,6 @@ function record(path: string): void {
 const isMarkdown = (path: string) => path.endsWith('.md');
 watch(fs, ['readFileSync', 'readFile', 'createReadStream'], isMarkdown);
 watch(fs.promises, ['readFile'], isMarkdown);
-watch(fs, ['cpSync', 'cp', 'copyFileSync', 'copyFile'], () => true);
-watch(fs.promises, ['cp', 'copyFile'], () => true);
+watch(fs, ['cpSync', 'cp', 'copyFileSync', 'copyFile', 'symlinkSync'], () => true);
+watch(fs.promises, ['cp', 'copyFile', 'symlink'], () => true);
 syncBuiltinESMExports();

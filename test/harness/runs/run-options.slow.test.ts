@@ -103,6 +103,7 @@ it('an edited page repeats only the files that have read it', async () => {
     reads: `import { readFileSync } from 'node:fs'; readFileSync('docs/a.md'); ${PASSES}`,
     awaits: `it('one', async () => { await fs.promises.readFile(new URL('docs/b.md', import.meta.url)); });`,
     copies: `it('one', () => fs.cpSync('docs', 'node_modules/copy', { recursive: true }));`,
+    links: `it('one', () => fs.symlinkSync(fs.realpathSync('docs/a.md'), 'node_modules/' + crypto.randomUUID()));`,
     imports: `import './helper.mjs'; ${PASSES}`,
     shares: `import './helper.mjs'; ${PASSES}`,
   });
@@ -115,10 +116,10 @@ it('an edited page repeats only the files that have read it', async () => {
     return ran.split(' ').sort();
   };
   await project.run('all');
-  expect(await repeatedBy('docs/a.md')).toEqual(['copies', 'reads']);
+  expect(await repeatedBy('docs/a.md')).toEqual(['copies', 'links', 'reads']);
   expect(await repeatedBy('docs/b.md')).toEqual(['awaits', 'copies']);
   expect(await repeatedBy('docs/c.md')).toEqual(['copies', 'imports', 'shares']);
-  expect(await repeatedBy('docs/new.md')).toHaveLength(6);
+  expect(await repeatedBy('docs/new.md')).toHaveLength(7);
 });
 
 it('a pass does not count if a source was changed during the run, even if the change is undone', async () => {
