@@ -45,7 +45,7 @@ interface Response<Body> {
 }
 
 /** Returns the value of a flag, or else of its environment variable. */
-type Setting = (name: Connection) => string | undefined;
+type Lookup = (name: Connection) => string | undefined;
 
 /** Writes the body of a request and ends it. After a redirect, it is called again. */
 type WriteBody = (request: ClientRequest) => unknown;
@@ -77,7 +77,7 @@ export class Api {
   readonly #followsRedirects: boolean;
 
   /** @throws StrongroomError `cli.usage` for invalid settings. */
-  constructor({ io, options }: Invocation<Connection>, setting: Setting) {
+  constructor({ io, options }: Invocation<Connection>, setting: Lookup) {
     const file = (flag: Connection, read = readLines) => {
       const path = setting(flag);
       return path === undefined ? undefined : read(path);
@@ -327,7 +327,7 @@ function filesIn(folder: string): string[] {
 /** @throws StrongroomError `cli.usage` */
 function headersOf(
   { io, options }: Invocation<Connection>,
-  setting: Setting,
+  setting: Lookup,
   defaultNamespace = '',
 ): Record<string, string | string[]> {
   const own = Object.entries(options.pairs('header'));

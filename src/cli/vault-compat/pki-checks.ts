@@ -12,11 +12,11 @@ export interface Finding {
 
 /** Returns the data at a path below the mount. */
 export type Read = <Data>(path: string) => Promise<Data | undefined>;
-type Setting = (name: string) => string;
+type Lookup = (name: string) => string;
 
 interface Check {
   readonly defaults: Readonly<Record<string, string>>;
-  readonly run: (read: Read, setting: Setting) => AsyncIterable<Finding>;
+  readonly run: (read: Read, setting: Lookup) => AsyncIterable<Finding>;
 }
 
 interface Role {
@@ -60,7 +60,7 @@ export const PKI_CHECKS: Readonly<Record<string, Check>> = {
   enable_auto_tidy: { defaults: {}, run: checkAutoTidy },
 };
 
-async function* checkIssuers(read: Read, setting: Setting): AsyncIterable<Finding> {
+async function* checkIssuers(read: Read, setting: Lookup): AsyncIterable<Finding> {
   const ids = await namesIn(read, 'issuers');
   if (ids.length === 0) {
     const message = 'The mount has no issuer, so it cannot issue certificates.';
@@ -81,7 +81,7 @@ async function* checkIssuers(read: Read, setting: Setting): AsyncIterable<Findin
   }
 }
 
-async function* checkCrls(read: Read, setting: Setting): AsyncIterable<Finding> {
+async function* checkCrls(read: Read, setting: Lookup): AsyncIterable<Finding> {
   const { pemBlocks, readCrl } = await import('../../formats/x509/index.ts');
   const { keys = [], key_info } = (await read<http.List>('issuers?list=true')) ?? {};
   // An issuer without a key signs no CRL. Vault's server would answer with an error.

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { entryAt, type Reach, realPath, trustedPath } from './reach.ts';
 
 /** A setting of Git. The section and the name in its key are in lower case. */
-export type Setting = readonly [key: string, value: string];
+export type GitConfigEntry = readonly [key: string, value: string];
 
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 const RUN_MS_MAX = 30_000;
@@ -26,7 +26,7 @@ export function runGit(reach: Reach, args: readonly string[], input = ''): Buffe
 }
 
 /** The settings in one file, without those that it includes. Undefined if Git can't read it. */
-export function settingsIn(reach: Reach, file: string): readonly Setting[] | undefined {
+export function settingsIn(reach: Reach, file: string): readonly GitConfigEntry[] | undefined {
   const entry = entryAt(realPath(file));
   if (entry === undefined) return [];
   // Git would wait for ever at a named pipe.
@@ -35,7 +35,7 @@ export function settingsIn(reach: Reach, file: string): readonly Setting[] | und
 }
 
 /** The settings that apply in a folder, from all files. Later ones override earlier ones. */
-export function settingsAt(reach: Reach, folder: string): readonly Setting[] {
+export function settingsAt(reach: Reach, folder: string): readonly GitConfigEntry[] {
   return parsed(runGit(reach, ['-C', folder, 'config', '--list', '-z'])) ?? [];
 }
 
@@ -52,7 +52,7 @@ export function namedPath({ home }: Reach, folder: string, value: string): strin
   );
 }
 
-function parsed(output: Buffer | undefined): readonly Setting[] | undefined {
+function parsed(output: Buffer | undefined): readonly GitConfigEntry[] | undefined {
   const entries = output?.toString().split('\0').slice(0, -1);
   return entries?.map((entry) => {
     const [key = '', ...lines] = entry.split('\n');

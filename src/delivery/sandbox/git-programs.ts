@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isBelow } from './credential-paths.ts';
-import { namedPath, type Setting, settingsIn, userGitFolder } from './git-command.ts';
+import { type GitConfigEntry, namedPath, settingsIn, userGitFolder } from './git-command.ts';
 import { entryAt, isInside, type Reach, realPath, stepsTo } from './reach.ts';
 import type { Repository } from './repositories.ts';
 import { filesBelow } from './saved-files.ts';
@@ -71,7 +71,7 @@ export function gitPrograms(
   reach: Reach,
   repositories: readonly Repository[],
 ): readonly GitProgram[] {
-  const read = new Map<string, readonly Setting[]>();
+  const read = new Map<string, readonly GitConfigEntry[]>();
   const settingsOf = (file: string) => {
     if (!read.has(file)) read.set(file, settingsIn(reach, file) ?? []);
     return read.get(file) ?? [];
@@ -118,7 +118,7 @@ function userFiles(reach: Reach): readonly string[] {
   ];
 }
 
-function valuesOf(settings: readonly Setting[], keys: RegExp): readonly string[] {
+function valuesOf(settings: readonly GitConfigEntry[], keys: RegExp): readonly string[] {
   return settings.filter(([key]) => keys.test(key)).map(([, value]) => value);
 }
 
@@ -142,7 +142,7 @@ function scriptsIn(reach: Reach, top: string, line: string): readonly string[] {
 function hooksOf(
   reach: Reach,
   { top, own, common }: Repository,
-  settings: readonly Setting[],
+  settings: readonly GitConfigEntry[],
 ): readonly string[] {
   const named = valuesOf(settings, /^core\.hookspath$|^init\.templatedir$/)
     .map((value) => namedPath(reach, top, value))

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { FileView } from './file-view.ts';
-import { namedPath, type Setting, settingsAt, userGitFolder } from './git-command.ts';
+import { type GitConfigEntry, namedPath, settingsAt, userGitFolder } from './git-command.ts';
 import { isAddressKey, isPreference, withoutCredentials } from './harmless-settings.ts';
 import { HIDDEN_TEXT } from './hidden-in-git.ts';
 import { entryAt, isInside, realPath, stepsTo } from './reach.ts';
@@ -31,7 +31,7 @@ export function innerGitFiles(
   const patterns = [...view.hidden.filter(({ hash }) => hash === undefined), ...folders].map(
     ({ top, path }) => `/${relative(top, path).replace(/[\\*?["\t\n\r ]/g, '?')}`,
   );
-  const own: readonly Setting[] = [
+  const own: readonly GitConfigEntry[] = [
     ...settings.filter(([key, value]) => isPreference(key) || isLargeFileFilter(key, value)),
     ['core.excludesFile', join(folder, 'gitignore')],
     ['core.attributesFile', join(folder, 'gitattributes')],
@@ -60,7 +60,10 @@ function isLargeFileFilter(key: string, value: string): boolean {
 }
 
 /** The sandbox has no SSH keys, so such addresses go to the broker, which adds a token. */
-function overHttps(settings: readonly Setting[], hosts: readonly string[]): readonly Setting[] {
+function overHttps(
+  settings: readonly GitConfigEntry[],
+  hosts: readonly string[],
+): readonly GitConfigEntry[] {
   const usual = hosts.flatMap((host) => [`git@${host}:`, `ssh://git@${host}/`]);
   const remotes = settings.filter(([key]) => isAddressKey(key)).map(([, address]) => address);
   return [...usual, ...remotes].flatMap((address) => {
@@ -74,7 +77,7 @@ function overHttps(settings: readonly Setting[], hosts: readonly string[]): read
 /** The text of the user's list of ignored files, or of attributes. */
 function userFile(
   { reach, top }: Pick<FileView, 'reach' | 'top'>,
-  settings: readonly Setting[],
+  settings: readonly GitConfigEntry[],
   key: string,
   name: string,
 ): string {
@@ -88,7 +91,7 @@ function userFile(
   return isTrusted && entryAt(realPath(path))?.isFile() ? readFileSync(path, 'utf8') : '';
 }
 
-function settingText([key, value]: Setting): string {
+function settingText([key, value]: GitConfigEntry): string {
   const quoted = (text: string) => `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`;
   const [section, ...rest] = key.split('.');
   const name = rest.pop();

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { runGit, type Setting, settingsIn } from './git-command.ts';
+import { type GitConfigEntry, runGit, settingsIn } from './git-command.ts';
 import {
   hostOf,
   isAddressKey,
@@ -76,7 +76,7 @@ export function applySettings(reach: Reach, file: string, changes: SettingsChang
   }
 }
 
-function byKey(settings: readonly Setting[]): ReadonlyMap<string, readonly string[]> {
+function byKey(settings: readonly GitConfigEntry[]): ReadonlyMap<string, readonly string[]> {
   const groups = new Map<string, string[]>();
   for (const [key, value] of settings) groups.set(key, [...(groups.get(key) ?? []), value]);
   return groups;

@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../lib/index.ts';
 import type { KnownExternal } from '../../vault/plugin/index.ts';
-import { Setting } from '../../vault/records/index.ts';
+import { SingleRecord } from '../../vault/records/index.ts';
 
 /** Identifies an entry of the catalogue. */
 export type PluginId = Pick<KnownExternal, 'kind' | 'name' | 'version'>;
@@ -14,7 +14,7 @@ export interface Registered extends KnownExternal {
   readonly env: readonly string[];
 }
 
-export const catalogue = new Setting<{ readonly plugins: readonly Registered[] }>('plugins');
+export const catalogue = new SingleRecord<{ readonly plugins: readonly Registered[] }>('plugins');
 
 export function isSamePlugin(one: PluginId, other: PluginId): boolean {
   return one.kind === other.kind && one.name === other.name && one.version === other.version;

@@ -27,7 +27,7 @@ import { watchForks } from '../cluster/lost-majority/recoveries.ts';
 import { SystemRecords } from '../cluster/records/system-records.ts';
 import { Gate } from '../serving/gate.ts';
 import { openVault } from '../serving/open-vault.ts';
-import { apiSettings } from '../serving/ports/api-settings.ts';
+import { apiConfig } from '../serving/ports/api-config.ts';
 import { reportRuleUses } from '../serving/usage-reports/rule-uses.ts';
 import { MainLink } from './main-link.ts';
 import { MainState } from './main-state.ts';
@@ -305,7 +305,7 @@ function openWorkerApi(start: WorkerStart, copy: Copy, vault: RunningVault, firs
       },
     },
     identity: first.identity,
-    ...apiSettings(start.config, start.clientCa, start.processes),
+    ...apiConfig(start.config, start.clientCa, start.processes),
     onGreeting: ({ remoteAddress, remotePort }) =>
       copy.sendToMain({ kind: 'greeted', from: { remoteAddress, remotePort } }),
     clock,

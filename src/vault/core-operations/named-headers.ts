@@ -1,5 +1,5 @@
 import { invalidRequest } from '../../lib/index.ts';
-import { Setting } from '../records/setting.ts';
+import { SingleRecord } from '../records/single-record.ts';
 import type { RecordKind } from '../storage/record-cache.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 
@@ -12,12 +12,12 @@ const HEADERS_MAX = 32;
 
 /** Headers that operators choose, stored in one record. The case of their names doesn't matter. */
 export class NamedHeaders<Header extends { readonly name: string }> {
-  readonly #setting: Setting<HeadersRecord<Header>>;
+  readonly #setting: SingleRecord<HeadersRecord<Header>>;
   /** The record's kind in the `RecordCache`, so that it can be read with each request. */
   readonly kind: RecordKind<HeadersRecord<Header>>;
 
   constructor(record: string) {
-    this.#setting = new Setting(record);
+    this.#setting = new SingleRecord(record);
     this.kind = this.#setting.kind;
   }
 

@@ -8,7 +8,7 @@
 import { type Clock, hex, type Random } from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
 import type { Wait } from '../records/deleted-item.ts';
-import { Setting } from '../records/setting.ts';
+import { SingleRecord } from '../records/single-record.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { RESTORED_RECORD, systemKey } from '../storage/system-record.ts';
@@ -25,7 +25,7 @@ interface Count {
   readonly untilMs: number;
 }
 
-const stored = new Setting<Count>('running-time');
+const stored = new SingleRecord<Count>('running-time');
 
 export class RunningTime {
   readonly #store: Store;

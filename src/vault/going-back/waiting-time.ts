@@ -1,13 +1,13 @@
 import { addDeletedItem, deletedIds, itemArea, readItem } from '../records/deleted-item.ts';
 import { ROOT_NAMESPACE } from '../records/record-areas.ts';
-import { Setting } from '../records/setting.ts';
+import { SingleRecord } from '../records/single-record.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 
 export const WAITING_MS_DEFAULT = 7 * 86_400_000;
 export const WAITING_MS_MAX = 365 * 86_400_000;
 
-export const waitingSetting = new Setting<{ readonly waitingMs: number }>('deletion-wait');
+export const waitingSetting = new SingleRecord<{ readonly waitingMs: number }>('deletion-wait');
 
 /** How long a deletion waits in data format 6; 0: not at all. Under dual control, it always waits. */
 export function waitingTimeMs(storage: Pick<StorageView, 'get'>, isDualControlOn: boolean): number {

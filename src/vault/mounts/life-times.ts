@@ -1,6 +1,6 @@
 import type { MountRecord, MountTuning, TuningInForce } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
-import { Setting } from '../records/setting.ts';
+import { SingleRecord } from '../records/single-record.ts';
 import type { TenantProfile } from '../records/tenant-profile.ts';
 import type { StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
@@ -14,7 +14,7 @@ export interface LifeTimes {
   readonly maxMs: number;
 }
 
-const setting = new Setting<LifeTimes>('life-times');
+const setting = new SingleRecord<LifeTimes>('life-times');
 
 /** The cluster-wide setting, for the cache. A change drops all cached mounts, because they contain these lifetimes. */
 export const lifeTimesKind = { ...setting.kind, dropsAll: true };

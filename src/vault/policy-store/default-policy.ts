@@ -9,13 +9,13 @@ import {
 import { parsePolicy } from '../policy/parse-policy.ts';
 import { type PolicyRecord, storedPolicies } from '../records/policy-record.ts';
 import { encodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
-import { Setting } from '../records/setting.ts';
+import { SingleRecord } from '../records/single-record.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 
 /** The length of the default policy with which all namespaces were last compared, and when it was reset to 0. */
-const renewed = new Setting<{ readonly length: number; readonly resetAt?: number }>(
+const renewed = new SingleRecord<{ readonly length: number; readonly resetAt?: number }>(
   'default-policy-renewed',
 );
 

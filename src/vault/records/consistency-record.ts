@@ -1,12 +1,12 @@
 import type { ConsistencyRecord } from '../../replication/regions/index.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
-import { Setting } from './setting.ts';
+import { SingleRecord } from './single-record.ts';
 
 type Rule = ConsistencyRecord['mounts'][string];
 
 /** The operator's choice. The record is absent while there is no rule. */
-export const consistencySetting = new Setting<ConsistencyRecord>('consistency');
+export const consistencySetting = new SingleRecord<ConsistencyRecord>('consistency');
 
 /** Keeps the rule of a mount that gets another uuid, or removes it with the mount. Both are given in hex. @returns the rule. */
 export function moveRule(

@@ -22,7 +22,7 @@ export { relativePath, tenantOf, withDefaultProfile } from './namespace-record.t
 export { NamespaceRecords } from './namespace-records.ts';
 export { type PolicyRecord, storedPolicies } from './policy-record.ts';
 export { systemArea } from './record-areas.ts';
-export { Setting } from './setting.ts';
+export { SingleRecord } from './single-record.ts';
 export {
   limitName,
   type TenantProfile,

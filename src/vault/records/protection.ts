@@ -1,9 +1,9 @@
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { StorageView } from '../storage/storage.ts';
-import { Setting } from './setting.ts';
+import { SingleRecord } from './single-record.ts';
 
 /** Release 0.4.0 reads `enabled`. It stored `false` without consent and for a deletion, so only `isWaived` counts here. */
-export const protectionSetting = new Setting<{
+export const protectionSetting = new SingleRecord<{
   readonly enabled: boolean;
   readonly isWaived?: boolean;
 }>('protection');

@@ -1,4 +1,4 @@
-import { Setting } from './setting.ts';
+import { SingleRecord } from './single-record.ts';
 
 /** Only release 0.4.0 reads this record, and reports Vault 1.17 without it. */
-export const reportedVersion = new Setting<{ readonly version: string }>('vault-version');
+export const reportedVersion = new SingleRecord<{ readonly version: string }>('vault-version');

@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { StorageView } from '../storage/storage.ts';
-import { Setting } from './setting.ts';
+import { SingleRecord } from './single-record.ts';
 
 export const NODE_IDENTITIES = ['aws', 'azure', 'gcp', 'kubernetes'] as const;
 
@@ -35,7 +35,7 @@ export interface TenantProfiles {
 }
 
 export const noProfiles: TenantProfiles = { profiles: {}, defaultProfile: '' };
-export const tenantProfiles = new Setting<TenantProfiles>('tenant-profiles');
+export const tenantProfiles = new SingleRecord<TenantProfiles>('tenant-profiles');
 /** A change drops all cached records, because namespaces and mounts contain their profile. */
 export const tenantProfilesKind = { ...tenantProfiles.kind, dropsAll: true };
 

@@ -3,7 +3,7 @@ import type { Uuid } from '../../barrier/index.ts';
 import { type EntityRecord, identityArea, identityKind } from '../identity/identity-records.ts';
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
-import { Setting } from '../records/setting.ts';
+import { SingleRecord } from '../records/single-record.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../storage/storage.ts';
 
@@ -28,9 +28,9 @@ export const COUNTING_DEFAULTS: CountingSettings = {
   reportMonths: 12,
   retentionMonths: 24,
 };
-export const countingSetting = new Setting<CountingSettings & { readonly changedAtMs?: number }>(
-  'client-counting',
-);
+export const countingSetting = new SingleRecord<
+  CountingSettings & { readonly changedAtMs?: number }
+>('client-counting');
 
 /** The stand-in auth method for tokens that no auth method issued. */
 export const BY_HAND = 'token';

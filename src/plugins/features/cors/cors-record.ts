@@ -1,4 +1,4 @@
-import { Setting } from '../../../vault/records/index.ts';
+import { SingleRecord } from '../../../vault/records/index.ts';
 import type { RecordCache } from '../../../vault/storage/index.ts';
 
 /** The sites whose pages may call this cluster from a browser. */
@@ -24,7 +24,7 @@ export const STANDARD_HEADERS = [
 const API_HEADERS = [...STANDARD_HEADERS, 'X-Vault-Namespace', 'X-Vault-Index'] as const;
 
 /** The CORS configuration, which is checked for each request from a web page. */
-export const corsSetting = new Setting<CorsRecord>('cors');
+export const corsSetting = new SingleRecord<CorsRecord>('cors');
 
 /** Returns the CORS configuration; undefined if no pages of other sites may call the API. */
 export function corsInForce(records: RecordCache): CorsRecord | undefined {

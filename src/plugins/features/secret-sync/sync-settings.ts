@@ -9,7 +9,7 @@ import {
   revision,
   steeringFields,
 } from '../../../vault/index.ts';
-import { Setting } from '../../../vault/records/index.ts';
+import { SingleRecord } from '../../../vault/records/index.ts';
 import type { RecordCache } from '../../../vault/storage/index.ts';
 
 const PATH = 'sys/sync/config';
@@ -29,7 +29,7 @@ type SyncSettings = MessageOf<typeof fields>;
 
 /** The default settings for copies, as in Vault. */
 const USUAL: SyncSettings = { isDisabled: false, queueCapacity: 1_000_000 };
-const setting = new Setting<SyncSettings>('copies');
+const setting = new SingleRecord<SyncSettings>('copies');
 
 export function syncSettings(records: RecordCache): SyncSettings {
   return records.read(setting.kind, '') ?? USUAL;

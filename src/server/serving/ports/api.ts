@@ -14,7 +14,7 @@ import { type NodeConfig, readNamedFile } from '../../config/index.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import { portGate } from '../../machine/process/port-gate.ts';
 import { type SnapshotDeps, snapshotControls } from '../operations/snapshot-controls.ts';
-import { apiSettings, fixedProcesses } from './api-settings.ts';
+import { apiConfig, fixedProcesses } from './api-config.ts';
 
 const SET_UP_GRACE_MS = 1_000;
 
@@ -106,7 +106,7 @@ export function openApi(
     forwardTo: deps.forwardTo,
     health: deps.health,
     identity: deps.identity,
-    ...apiSettings(config, deps.clientCa, fixedProcesses(config)),
+    ...apiConfig(config, deps.clientCa, fixedProcesses(config)),
     passOn: deps.passOn,
     clock,
     random,

@@ -2,12 +2,12 @@ import { invalidRequest } from '../../../lib/index.ts';
 import { type Operation } from '../../plugin/operations/define-operation.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import { ClusterSetting } from '../../plugin/settings/cluster-setting.ts';
-import { Setting } from '../../records/setting.ts';
+import { SingleRecord } from '../../records/single-record.ts';
 import type { StorageView } from '../../storage/storage.ts';
 
 export const WAIT_MAX_MS = 32 * 24 * 3_600_000;
 
-const setting = new Setting<{ readonly maxTtlMs: number }>('control-group');
+const setting = new SingleRecord<{ readonly maxTtlMs: number }>('control-group');
 
 const maxTtlMs = {
   type: 'uint64',

@@ -3,7 +3,7 @@ import type { MessageOf } from '../../plugin/messages/message.ts';
 import { type Operation } from '../../plugin/operations/define-operation.ts';
 import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import { ClusterSetting } from '../../plugin/settings/cluster-setting.ts';
-import { Setting } from '../../records/setting.ts';
+import { SingleRecord } from '../../records/single-record.ts';
 
 const NO_EFFECT = 'No effect, because no member is ever removed automatically';
 
@@ -27,7 +27,7 @@ const DEFAULTS: Autopilot = {
   serverStabilizationTimeMs: 10_000,
 };
 
-const setting = new Setting<Autopilot>('autopilot');
+const setting = new SingleRecord<Autopilot>('autopilot');
 
 /** Settings of Vault's autopilot, which tools write, read back and compare. */
 export function autopilotOperations(): readonly Operation[] {

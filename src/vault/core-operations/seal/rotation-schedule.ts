@@ -3,7 +3,7 @@ import { revision } from '../../plugin/messages/common-fields.ts';
 import { message } from '../../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Duty } from '../../plugin/plugin.ts';
-import { Setting } from '../../records/setting.ts';
+import { SingleRecord } from '../../records/single-record.ts';
 import type { StorageView } from '../../storage/storage.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
@@ -23,7 +23,7 @@ interface Schedule {
   readonly fromMs: number;
 }
 
-const setting = new Setting<Schedule>('rotation');
+const setting = new SingleRecord<Schedule>('rotation');
 
 export interface ScheduleDeps {
   readonly storage: StorageAccess;

@@ -1,4 +1,4 @@
-import type { Setting } from '../../records/setting.ts';
+import type { SingleRecord } from '../../records/single-record.ts';
 import { revision } from '../messages/common-fields.ts';
 import type { MessageOf } from '../messages/message.ts';
 import { defineOperation, type Operation } from '../operations/define-operation.ts';
@@ -16,10 +16,10 @@ type Options<Stored extends object> = Pick<
 
 /** A setting of which the cluster has only one. Only the root namespace serves its operations. */
 export class ClusterSetting<Stored extends object> extends NamedRecords<Stored, 'namespace'> {
-  readonly #record: Setting<Stored>;
+  readonly #record: SingleRecord<Stored>;
   readonly #options: Options<Stored>;
 
-  constructor(record: Setting<Stored>, options: Options<Stored>) {
+  constructor(record: SingleRecord<Stored>, options: Options<Stored>) {
     super({
       request: {},
       ...options,

@@ -1,4 +1,4 @@
-import { Setting } from '../../records/setting.ts';
+import { SingleRecord } from '../../records/single-record.ts';
 import type { RecordCache } from '../../storage/record-cache.ts';
 import type { StorageTransaction } from '../../storage/storage.ts';
 
@@ -10,7 +10,9 @@ export interface UnnoticedCut {
 
 const CUTS_PER_NODE_MAX = 64;
 
-const cutsByNode = new Setting<Readonly<Record<number, readonly UnnoticedCut[]>>>('unnoticed-cuts');
+const cutsByNode = new SingleRecord<Readonly<Record<number, readonly UnnoticedCut[]>>>(
+  'unnoticed-cuts',
+);
 
 /** Whether a node has reported that it was already cut off at this time. */
 export function wasCutOff(records: RecordCache, node: number, atMs: number): boolean {

@@ -6,7 +6,7 @@ import { NO_PLUGINS } from '../../../../src/plugins/external/plugin-settings.ts'
 import { inventoryJob } from '../../../../src/plugins/features/inventory/look-ahead.ts';
 import { encodeRecord, systemKind } from '../../../../src/vault/index.ts';
 import { DEFAULT_POLICY } from '../../../../src/vault/policy/default-policies.ts';
-import { Setting, systemArea } from '../../../../src/vault/records/index.ts';
+import { SingleRecord, systemArea } from '../../../../src/vault/records/index.ts';
 import { type HttpVault, startHttpVault } from '../../../api/http/http-vault.ts';
 import { changeStored } from '../../../harness/change-stored.ts';
 import { startGitlabVariables } from '../../../harness/gitlab-variables.ts';
@@ -138,7 +138,7 @@ it('the default policy is renewed in a tenant that arrives or stays, and a leavi
   const isRenewed = (v: VaultFixture) => async () => {
     let length: number | undefined;
     await changeStored(v, (tx) => {
-      length = new Setting<{ length: number }>('default-policy-renewed').read(tx)?.length;
+      length = new SingleRecord<{ length: number }>('default-policy-renewed').read(tx)?.length;
     });
     return length === DEFAULT_POLICY.length;
   };

@@ -10,10 +10,10 @@ import {
 
 const area = systemArea(ROOT_NAMESPACE, systemKind.single);
 
-/** A cluster-wide setting in one record, which is absent until someone sets it. */
-export class Setting<T extends object> {
+/** A record of which the cluster has one. It is absent until someone writes it. */
+export class SingleRecord<T extends object> {
   readonly #path: readonly string[];
-  /** The setting's kind in the record cache, for code that reads it on each request. */
+  /** Its kind in the record cache, for code that reads it on each request. */
   readonly kind: RecordKind<T>;
 
   /** @param name the name of the record, which must never change. */

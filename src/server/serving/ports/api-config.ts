@@ -6,7 +6,7 @@ import type { NodeConfig } from '../../config/index.ts';
  * @param clientCa PEM, from `clientCaOf`.
  * @param processes how many processes of the node share its rate of requests.
  */
-export function apiSettings(
+export function apiConfig(
   { api, limits }: NodeConfig,
   clientCa: string | undefined,
   processes = 1,
