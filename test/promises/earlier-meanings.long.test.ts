@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { softHsmInstalled } from '../harness/softhsm.ts';
 import { buildRelease } from './build-release.ts';
-import { inProcess } from './in-process.ts';
+import { commandLineOf, inProcess } from './in-process.ts';
 import { RecordedNode } from './recording/recorded-node.ts';
 import { command, http } from './recording/steps.ts';
 import { lastRelease } from './releases.ts';
@@ -31,7 +31,8 @@ async function nodeOf(release: string, before?: RecordedNode): Promise<RecordedN
     files: execFileSync('tar', ['-cC', before.folder, ...names], { maxBuffer: 2 ** 30 }),
     kept: Object.fromEntries(before.kept),
   };
-  const node = await RecordedNode.prepare({ root, runOne: inProcess({}), hsm: 'seal', ...copy });
+  const runOne = release === CURRENT ? inProcess({}) : await commandLineOf(root);
+  const node = await RecordedNode.prepare({ root, runOne, hsm: 'seal', ...copy });
   if (before !== undefined) await node.start();
   else for (const [at, share] of (await node.found()).entries()) node.kept.set(`share${at}`, share);
   await node.untilUnsealed();

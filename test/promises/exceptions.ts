@@ -97,11 +97,6 @@ const CONTRADICTIONS: readonly Difference[] = [
     what: /^upgraded, new (?:sys\/mounts\S+ with [^|]*"kv"|sys\/wrapping\/wrap with allowed[^|]*"body"|AppRole .*token_bound_cidrs.*\/login .* was 400, is 200$)/,
   },
   {
-    // In a new rule that names no other field, `data` is the whole secret, as in all other releases.
-    releases: ['322c15bc7'],
-    what: /^upgraded, new (?:plain|cubbyhole)\S+ with (?:allowed_parameters = \{ "data" = \[\] \}|required_parameters = \["data"\]) .* was 403, is 204$/,
-  },
-  {
     // 322c15bc7 calls a malformed TOTP code invalid, as Vault does.
     releases: ['0b370333e'],
     what: /\| POST codes\/code\S+ .* status was 400, is 200$/,

@@ -1,32 +1,17 @@
-import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { otherBuild } from '../../chaos/index.ts';
 import { DATA_FORMAT } from '../../src/vault/index.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { programIn } from './build-release.ts';
+import { NEXT_FORMAT, nextRelease } from './next-release.ts';
 import { restartWith } from './restart-with.ts';
 
-const NEXT_FORMAT = DATA_FORMAT + 1;
 const present = programIn('.');
 const NEW_FEATURE = 'write kmip/config default_tls_client_ttl=1h';
 const FINISH = 'operator finish-upgrade --yes';
-
-/** A copy of this build with the next version and the next format, which the KMIP engine needs there. */
-async function nextRelease(): Promise<string> {
-  const folder = temporaryFolder();
-  const program = await otherBuild(folder);
-  for (const file of globSync(join(folder, '*/dist/**/*.js'))) {
-    const text = readFileSync(file, 'utf8');
-    const changed = text
-      .replace(/\bDATA_FORMAT=(?!=)/g, '$&1+')
-      .replace(/(?<=\bkmip:\{format:)\d+/g, `${NEXT_FORMAT}`);
-    if (changed !== text) writeFileSync(file, changed);
-  }
-  return program;
-}
 
 function operatorOf(cluster: TestCluster) {
   const run = (line: string) => strongroom(cluster, line.split(' '));
@@ -46,7 +31,7 @@ function operatorOf(cluster: TestCluster) {
 }
 
 test('an upgraded cluster stores a new format only after the upgrade is finished, and can go back until then', async () => {
-  const next = await nextRelease();
+  const next = await nextRelease(temporaryFolder());
   await using cluster = await TestCluster.start({ voters: 1, replicas: ['west'] });
   const { ok, refused, doctor } = operatorOf(cluster);
   const [voter, replica] = [cluster.node(1), cluster.node(2)];

@@ -9,5 +9,5 @@ export { policies } from './policy-operations.ts';
 export { policyScope } from './policy-scope.ts';
 export { type ProposedPolicy, proposedPolicy } from './proposed-policy.ts';
 export { markedPolicy, needsParsing, rulesInSteps, UNSTORED_RULES } from './stored-rules.ts';
-export { DAY_MS, usesOf, usesRecordedSince } from './stored-uses.ts';
+export { usesOf, usesRecordedSince } from './stored-uses.ts';
 export { STORED_BYTES_MAX } from './write-policy.ts';

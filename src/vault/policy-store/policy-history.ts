@@ -6,7 +6,7 @@
 
 import { hash } from 'node:crypto';
 import type { Uuid } from '../../barrier/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
+import { DAY_MS, StrongroomError } from '../../lib/index.ts';
 import { requireUnchanged } from '../plugin/operations/as-approved.ts';
 import type { WriteContext } from '../plugin/operations/contexts.ts';
 import type { RecordKind } from '../plugin/plugin.ts';
@@ -15,7 +15,6 @@ import { type Author, authorOf } from '../records/author.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';
-import { DAY_MS } from './stored-uses.ts';
 
 const VERSIONS_MAX = 20;
 /** Limit on all versions of a policy together. The latest is always stored. */

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { type Cancellation, type Clock, fromHex, hasCode } from '../../lib/index.ts';
+import { type Cancellation, type Clock, DAY_MS, fromHex, hasCode } from '../../lib/index.ts';
 import type { Capability } from '../policy/policy-rule.ts';
 import { storedPolicies } from '../records/policy-record.ts';
 import {
@@ -13,8 +13,6 @@ import type { RecordArea, StorageTransaction, StorageView } from '../storage/sto
 
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 import type { UsedRule } from './rule-uses.ts';
-
-export const DAY_MS = 86_400_000;
 
 /** The record that says since when uses have been recorded. Its path has two parts, unlike that of a policy. */
 const BEGAN = ['since', 'when'];

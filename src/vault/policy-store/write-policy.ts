@@ -1,11 +1,10 @@
-import { eachInSteps, type Steps, StrongroomError } from '../../lib/index.ts';
+import { DAY_MS, eachInSteps, type Steps, StrongroomError } from '../../lib/index.ts';
 import type { WriteContext } from '../plugin/operations/contexts.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { lostRules, type PolicyScope } from './lost-rules.ts';
 import { addVersion, checkAndSet, currentVersion, versionsOf } from './policy-history.ts';
 import { recordOf, rulesInSteps, UNSTORED_RULES } from './stored-rules.ts';
-import { DAY_MS } from './stored-uses.ts';
 import { failedTests } from './test-operation.ts';
 
 /** Limit on a policy's record and its history together, because they share a log entry of 1.5 MiB. */

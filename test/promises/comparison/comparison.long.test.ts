@@ -8,9 +8,11 @@ import { softHsmInstalled } from '../../harness/softhsm.ts';
 import { buildInputs, buildRelease } from '../build-release.ts';
 import { withoutExceptions } from '../exceptions.ts';
 import { commandLineOf, inProcess } from '../in-process.ts';
-import { lastRelease, releases } from '../releases.ts';
-import { type Baseline, type Build, baselineOf, compare } from './baseline.ts';
+import { lastRelease } from '../releases.ts';
+import { type Baseline, baselineOf, compare } from './baseline.ts';
 
+/** The last release whose policies and roles the migration has to mark. */
+const RELEASE_020 = '0b370333e';
 const SIZE = 4;
 const { seed = Date.now() % 1e9 } = fc.readConfigureGlobal();
 /** The code that draws the requests of a baseline, and sends them. */
@@ -20,24 +22,17 @@ const BASELINE_SOURCES = [
   'test/promises/in-process.ts',
 ];
 
-async function built(release: string): Promise<Build> {
-  const root = await buildRelease(release);
-  return { root, runOne: await commandLineOf(root) };
-}
-
 /** A release never changes, so its own responses are cached. */
-async function differencesFrom(
-  commit: string,
-  inputSeed: number,
-  later: Build,
-): Promise<readonly string[]> {
-  const release = await built(commit);
+async function differencesFrom(commit: string): Promise<readonly string[]> {
+  const root = await buildRelease(commit);
+  const release = { root, runOne: await commandLineOf(root) };
+  const later = { root: '.', runOne: inProcess({}) };
   const sources = globSync(BASELINE_SOURCES)
     .sort()
     .map((file) => readFileSync(file));
-  const inputs = [...buildInputs(), ...sources, `${inputSeed} ${SIZE}`];
+  const inputs = [...buildInputs(), ...sources, `${seed} ${SIZE}`];
   const cached = await cachedFolder({ name: `baseline-${commit}`, inputs }, async (folder) => {
-    writeFileSync(join(folder, 'baseline'), serialize(await baselineOf(release, inputSeed, SIZE)));
+    writeFileSync(join(folder, 'baseline'), serialize(await baselineOf(release, seed, SIZE)));
   });
   // A baseline that has recorded a timeout must not fail later runs, too.
   onTestFailed(() => discardCached(cached));
@@ -46,13 +41,10 @@ async function differencesFrom(
 }
 
 describe.runIf(softHsmInstalled)('random policies, roles, settings and commands', () => {
-  test.each(releases.slice(releases.indexOf('0b370333e')))(
-    `mean what they did in release %s, after the upgrade and after going back (seed ${seed})`,
+  test.each([RELEASE_020, lastRelease])(
+    `mean what they did in release %s, after the upgrade, and after a rollback to the last one (seed ${seed})`,
     async (release) => {
-      const found = await differencesFrom(release, seed, {
-        root: '.',
-        runOne: inProcess({}),
-      });
+      const found = await differencesFrom(release);
       // Only the scripts of the last release must keep working.
       const promised = found.filter(
         (line) => release === lastRelease || !line.startsWith('upgraded commands |'),
@@ -60,19 +52,4 @@ describe.runIf(softHsmInstalled)('random policies, roles, settings and commands'
       expect(withoutExceptions(release, promised)).toEqual([]);
     },
   );
-
-  test('show the breaks between 0b370333e and 322c15bc7', async () => {
-    const found = await differencesFrom('0b370333e', 42, await built('322c15bc7'));
-    const breaks = [
-      /^upgraded, old plain\S+ with \w+ = .*"data".* was 204, is 403$/,
-      /^upgraded, old sys\/mounts\S+ with allowed.*"kv".* was 403, is 204$/,
-      /^upgraded, old sys\/wrapping\/wrap with allowed.*"body".* was 403, is 200$/,
-      /^upgraded, old AppRole .*token_bound_cidrs.*login.* was 400, is 200$/,
-      /vault list .* -detailed identity\/entity\/id \| output: was/,
-      /--field=token_duration .* was "1h", is 3600$/,
-      /kv rollback .* was 0, is 2$/,
-      /kv diff .*--names-only .* was 0, is 3$/,
-    ];
-    expect(breaks.filter((one) => !found.some((line) => one.test(line)))).toEqual([]);
-  });
 });

@@ -19,6 +19,7 @@ import { PIN } from '../../harness/production/production-cluster.ts';
 import { type Outcome, outputOf, Terminal } from '../../harness/production/terminal.ts';
 import { SLOW_CHECKS, writeFiller } from '../../harness/slow-checks.ts';
 import { buildRelease, programIn } from '../../promises/build-release.ts';
+import { nextRelease } from '../../promises/next-release.ts';
 import { tempDirectory } from '../../store/harness.ts';
 import { writeWithoutSums } from '../../store/state-files.ts';
 import type { Case, Site } from './case.ts';
@@ -61,11 +62,11 @@ export class SmallCluster implements Site, AsyncDisposable {
     return outputOf(command, await this.run(command));
   }
 
-  /** Restarts the node with this build. */
-  async upgrade(): Promise<void> {
+  /** Restarts the node, by default with this build. */
+  async upgrade(program = programIn('.')): Promise<void> {
     const node = this.local.node(1);
     await node.stop();
-    node.useProgram(programIn('.'));
+    node.useProgram(program);
     await node.start();
     await this.local.untilSettled();
   }
@@ -244,6 +245,16 @@ export const smallCases: readonly Case<SmallCluster>[] = [
           export STRONGROOM_TOKEN=$(strongroom print token)`);
         await advice.run();
       });
+    },
+  },
+  {
+    // Only an upgrade to a release with a new data format has to be finished.
+    name: 'an upgrade is not finished',
+    checks: ['upgrade'],
+    async play(c, mend) {
+      await c.start();
+      await c.upgrade(await nextRelease(join(c.local.folder, 'next')));
+      await mend('upgrade', /has data format/, (advice) => advice.run());
     },
   },
   {

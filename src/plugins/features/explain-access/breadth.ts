@@ -1,4 +1,4 @@
-import { inSlices, mapInSteps, type Steps } from '../../../lib/index.ts';
+import { DAY_MS, inSlices, mapInSteps, type Steps } from '../../../lib/index.ts';
 import {
   defineOperation,
   type MessageOf,
@@ -10,7 +10,6 @@ import {
 } from '../../../vault/index.ts';
 import { everyCapability, isBuiltIn } from '../../../vault/policy/index.ts';
 import {
-  DAY_MS,
   needsParsing,
   rulesInSteps,
   usesOf,
