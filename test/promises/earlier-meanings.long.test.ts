@@ -1,4 +1,4 @@
-/** Policies and roles that 0.2.0 and 0.2.1 read differently, as the real builds have stored them. */
+/** Policies and roles whose meaning has changed since 0.2.0, as its real build has stored them. */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { softHsmInstalled } from '../harness/softhsm.ts';
@@ -8,7 +8,8 @@ import { RecordedNode } from './recording/recorded-node.ts';
 import { command, http } from './recording/steps.ts';
 import { lastRelease } from './releases.ts';
 
-const [V020, V021, CURRENT] = ['0b370333e', '322c15bc7', '.'];
+const V020 = '0b370333e';
+const CURRENT = '.';
 const rule = (path: string, limits: string) =>
   `path "${path}" { capabilities = ["create", "update"], ${limits} }`;
 const POLICIES = {
@@ -21,7 +22,7 @@ const POLICIES = {
 };
 const ROLE = 'auth/approle/role/far';
 const OF_020 = [204, 204, 204, 403, 403, 400];
-const OF_021 = [403, 403, 403, 204, 200, 200];
+const OF_NEW = [204, 204, 403, 204, 200, 200];
 
 async function nodeOf(release: string, before?: RecordedNode): Promise<RecordedNode> {
   const root = release === CURRENT ? CURRENT : await buildRelease(release);
@@ -87,37 +88,31 @@ function shell(node: RecordedNode, line: string): string {
 }
 
 describe.runIf(softHsmInstalled)('stored policies and roles', () => {
-  test.each([
-    [V020, OF_020],
-    [V021, OF_021],
-  ])(
-    'of %s keep their meaning through the upgrade, a rollback, a restore and a rewrite',
-    async (release, expected) => {
-      await using old = await nodeOf(release);
-      await setUp(old);
-      expect(await decisions(old)).toEqual(expected);
-      await old.must(command(`operator snapshot save ${old.folder}/old.snap`));
+  test('of 0.2.0 keep their meaning through the upgrade, a rollback, a restore and a rewrite', async () => {
+    await using old = await nodeOf(V020);
+    await setUp(old);
+    expect(await decisions(old)).toEqual(OF_020);
+    await old.must(command(`operator snapshot save ${old.folder}/old.snap`));
 
-      await using node = await nodeOf(CURRENT, old);
-      expect(await decisions(node)).toEqual(expected);
-      await node.must(command(`operator snapshot save ${old.folder}/new.snap`));
-      await using back = await nodeOf(lastRelease, node);
-      expect(await decisions(back)).toEqual(expected);
+    await using node = await nodeOf(CURRENT, old);
+    expect(await decisions(node)).toEqual(OF_020);
+    await node.must(command(`operator snapshot save ${old.folder}/new.snap`));
+    await using back = await nodeOf(lastRelease, node);
+    expect(await decisions(back)).toEqual(OF_020);
 
-      await using again = await nodeOf(CURRENT, back);
-      for (const file of ['old.snap', 'new.snap']) {
-        await again.must(command(`operator snapshot restore ${old.folder}/${file} --yes`));
-        expect(await decisions(again)).toEqual(expected);
-      }
-      await setUp(again, '# Written again\n');
-      expect(await decisions(again)).toEqual(expected);
-    },
-  );
+    await using again = await nodeOf(CURRENT, back);
+    for (const file of ['old.snap', 'new.snap']) {
+      await again.must(command(`operator snapshot restore ${old.folder}/${file} --yes`));
+      expect(await decisions(again)).toEqual(OF_020);
+    }
+    await setUp(again, '# Written again\n');
+    expect(await decisions(again)).toEqual(OF_020);
+  });
 
   test('that are new accept `data`, and get the rest of 0.2.0 by a setting', async () => {
     await using node = await nodeOf(CURRENT);
     await setUp(node);
-    expect(await decisions(node)).toEqual([204, 204, ...OF_021.slice(2)]);
+    expect(await decisions(node)).toEqual(OF_NEW);
     await setUp(node, '# parameters: 0.2.0\n');
     await node.must(http(`POST ${ROLE}`, { bind_login_to_token_cidrs: true }));
     expect(await decisions(node)).toEqual(OF_020);

@@ -88,7 +88,6 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     }),
     leasePlugin(parts.leases),
     cubbyholePlugin({
-      backend: parts.backend,
       storage: parts.leases.storage,
       runner: parts.wrapping.runner,
     }),

@@ -6,7 +6,6 @@ export {
   readOfPolicy,
 } from './policy-fields.ts';
 export { policies } from './policy-operations.ts';
-export { policyScope } from './policy-scope.ts';
 export { type ProposedPolicy, proposedPolicy } from './proposed-policy.ts';
 export { markedPolicy, needsParsing, rulesInSteps, UNSTORED_RULES } from './stored-rules.ts';
 export { usesOf, usesRecordedSince } from './stored-uses.ts';

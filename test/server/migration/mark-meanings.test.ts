@@ -97,19 +97,23 @@ test('policies and roles without a mark get the meaning of 0.2.0, and marked one
 
 test('a rule that lists a field of a secret beside `data` is marked as one of 0.2.1', async () => {
   await using v = await startVault();
-  const policy = [
-    rule('plain/a', 'allowed_parameters = { data = [], user = [] }'),
-    rule('plain/b', 'allowed_parameters = { data = [], version = [] }'),
-    rule('plain/c', 'allowed_parameters = { data = [], plaintext = [] }'),
-    rule('*', 'allowed_parameters = { data = [], user = [] }'),
-  ].join('');
-  await v.call('policy.put', { name: 'old', policy });
+  const cases = [
+    ['plain/*', 'user = []', '0.2.1'],
+    ['+/app/*', 'user = [], ttl = []', '0.2.1'],
+    ['other/*', 'path = [], mount = [], cas = [], version = []', '0.2.0'],
+    ['team/*', 'plaintext = [], context = []', '0.2.0'],
+    ['*', 'password = []', '0.2.0'],
+  ] as const;
+  const rules = cases.map(([path, names]) =>
+    rule(path, `allowed_parameters = { data = [], ${names} }`),
+  );
+  await v.call('policy.put', { name: 'old', policy: rules.join('') });
   await unmark(v);
   await migrate(v);
   using view = v.core.storage.view();
-  expect(
-    Object.fromEntries(storedPolicies.read(view, ROOT_NAMESPACE, ['old'])?.releases ?? []),
-  ).toEqual({ 'plain/a': '0.2.1', 'plain/b': '0.2.0', 'plain/c': '0.2.0', '*': '0.2.0' });
+  expect(storedPolicies.read(view, ROOT_NAMESPACE, ['old'])?.releases).toEqual(
+    cases.map(([path, , release]) => [path, release]),
+  );
 });
 
 test('a rollback of a policy or role brings back the meaning of 0.2.0', async () => {

@@ -253,7 +253,7 @@ export const smallCases: readonly Case<SmallCluster>[] = [
     checks: ['upgrade'],
     async play(c, mend) {
       await c.start();
-      await c.upgrade(await nextRelease(join(c.local.folder, 'next')));
+      await c.upgrade(await nextRelease(c.local.folder));
       await mend('upgrade', /has data format/, (advice) => advice.run());
     },
   },

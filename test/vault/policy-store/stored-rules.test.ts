@@ -1,8 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { plugins } from '../../../src/server/plugins.ts';
 import { importedPolicy } from '../../../src/vault/index.ts';
-import { parsePolicy } from '../../../src/vault/policy/parse-policy.ts';
-import { listsSecretFields } from '../../../src/vault/policy/rule-limits.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
 
 const rule = (path: string, ...limits: string[]) =>
@@ -70,17 +68,6 @@ it('a policy that only denies does not change what the allowed fields of another
       await statusOf('sys/wrapping/wrap', [allowing, denying], { 'x-vault-wrap-ttl': '1h' }),
     ).toBe(status);
   }
-});
-
-it.each([
-  ['plain/*', 'user = []', true],
-  ['+/app/*', 'user = [], ttl = []', true],
-  ['plain/*', 'path = [], mount = [], cas = []', false],
-  ['team/*', 'plaintext = [], context = []', false],
-  ['*', 'password = []', false],
-])('at %s, %s beside data points to 0.2.1: %s', (path, names, expected) => {
-  const rules = parsePolicy(rule(path, `allowed_parameters = { data = [], ${names} }`));
-  expect(rules.some(listsSecretFields)).toBe(expected);
 });
 
 it.each([
