@@ -12,14 +12,13 @@ import { pluginError } from '../../vault/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import { requireRestorable } from '../cluster/upgrades/formats-in-use.ts';
 import { Closers } from '../machine/process/closers.ts';
-import { isOf020 } from '../migration/data-of-0.2.0.ts';
+import { asMigrated } from '../migration/earlier-states.ts';
 import { namesOf } from './backup-name.ts';
 import { readBackup } from './incremental/read-backup.ts';
-import { stageCopy } from './replaced/keep-state.ts';
 import type { ReplacedStates } from './replaced/replaced-states.ts';
 import type { ForeignSeals } from './snapshots/foreign-seal.ts';
 import { unarchived } from './snapshots/snapshot-archive.ts';
-import { migrated, readerOf, stageSnapshot, stageState } from './snapshots/staged-state.ts';
+import { readerOf, stageSnapshot } from './snapshots/staged-state.ts';
 import { openBackupStorage, storageConfigOf } from './storage/open-backup-storage.ts';
 import { backupsAmong } from './stored-backups.ts';
 
@@ -111,25 +110,15 @@ function keptStates(parts: Parts) {
   }));
 }
 
-/** Opens a replaced state in place, or a copy of it if it has to be migrated. */
+/** Opens a replaced state in place. */
 async function openState(
-  parts: Parts,
+  { replaced, identity }: Parts,
   id: string,
-  { closers, signal }: OpenRequest,
+  { closers }: OpenRequest,
 ): Promise<Opened> {
-  const { replaced, identity } = parts;
   const state = replaced.require(id);
   const opened = closers.own('keys', await replaced.open(state));
-  let { store } = opened;
-  if (isOf020((name) => readerOf(opened.store)(name) !== undefined)) {
-    requireSpace(parts.space.roomBytes - state.bytes);
-    const staged = await stageState(stageOf(parts), async (empty) => {
-      await stageCopy(replaced.copyOf(state), empty, () => true);
-      await migrated(empty, () => replaced.open(state), signal);
-    });
-    ({ store } = closers.own('copy', staged));
-  }
-  const view = closers.own('view', store.view());
+  const view = closers.own('view', opened.store.view());
   return {
     view,
     barrier: opened.barrier,
@@ -141,20 +130,17 @@ async function openState(
   };
 }
 
-function stageOf({ config, clock }: Parts) {
-  return { directory: join(config.dataDir, 'partial-restores', randomUUID()), clock };
-}
-
 /** Stages, authenticates and unseals a snapshot. */
 async function openFile(
   parts: Parts,
   file: AsyncIterable<Uint8Array>,
-  { opening, closers, signal }: OpenRequest,
+  { opening, closers }: OpenRequest,
 ): Promise<Opened> {
-  const { identity, records, space, foreignSeals } = parts;
+  const { config, identity, clock, records, space, foreignSeals } = parts;
   const digest = createHash('sha256');
   const staged = await stageSnapshot(whileSpace(unarchived(hashed(file, digest)), space), {
-    ...stageOf(parts),
+    directory: join(config.dataDir, 'partial-restores', randomUUID()),
+    clock,
     clusterId: identity.clusterId,
     foreign: opening.foreign,
     authenticate: (header, store) => foreignSeals.authenticate(header, store, opening),
@@ -163,10 +149,9 @@ async function openFile(
   closers.own('copy', staged);
   const read = readerOf(store);
   requireRestorable(read, (name) => records.get(name)?.value);
-  const open = () => foreignSeals.open({ clusterId: header.clusterId, header, read }, opening);
-  await migrated(store, open, signal);
-  const { barrier } = closers.own('keys', await open());
-  const view = closers.own('view', store.view());
+  const snapshot = { clusterId: header.clusterId, header, read };
+  const { barrier } = closers.own('keys', await foreignSeals.open(snapshot, opening));
+  const view = closers.own('view', (await asMigrated(store, barrier)).view());
   return {
     ...header,
     view,
@@ -192,15 +177,11 @@ async function* whileSpace(
   let leftBytes = space.roomBytes;
   for await (const chunk of chunks) {
     leftBytes = Math.min(leftBytes, space.roomBytes) - chunk.length;
-    requireSpace(leftBytes);
+    if (leftBytes < 0)
+      throw new StrongroomError(
+        'store.disk-full',
+        "Cannot restore: the backup does not fit on the leader's disk. Nothing was changed; enlarge the volume",
+      );
     yield chunk;
   }
-}
-
-function requireSpace(leftBytes: number): void {
-  if (leftBytes >= 0) return;
-  throw new StrongroomError(
-    'store.disk-full',
-    "Cannot restore: the backup does not fit on the leader's disk. Nothing was changed; enlarge the volume",
-  );
 }

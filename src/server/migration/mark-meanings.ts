@@ -7,6 +7,7 @@
  *       mark each policy that limits parameters, and each such text in the history of a policy
  *       for each AppRole auth method: enabled, or deleted and waiting
  *         mark the history of each role without a mark, and then the role
+ *         if its roles can't be read without an HSM, mark the auth method instead
  *
  * Each record means the same before and after its own transaction, so the step can be interrupted and repeated. A deleted
  * role needs no mark, because it returns as a new one.
@@ -88,7 +89,6 @@ interface RoleHistory {
   readonly versions: readonly { readonly values?: Role }[];
 }
 
-/** @throws StrongroomError `seal.wrap-unavailable` while the roles of a seal-wrapped auth method can't be read. */
 export async function markMeanings(
   { storage, runner }: { readonly storage: StorageAccess; readonly runner: Walk['runner'] },
   signal: Cancellation,
@@ -105,7 +105,11 @@ export async function markMeanings(
       (history) => inSlices(markedPolicyHistory(history), { signal }),
     );
     for await (const { type, uuid } of mountsIn(view, namespace))
-      if (type === 'approle') await markRoles(walk, namespace, Buffer.from(uuid, 'hex'));
+      if (type === 'approle')
+        await markRoles(walk, namespace, Buffer.from(uuid, 'hex')).catch((error: unknown) => {
+          if (!hasCode(error, 'seal.wrap-unavailable')) throw error;
+          return markMount(walk, namespace, uuid);
+        });
   }
 }
 
@@ -176,6 +180,19 @@ async function markRoles(walk: Walk, namespace: Uuid, mount: Uuid): Promise<void
     return { ...history, versions };
   });
   await markEach<Role>(walk, roles, bound);
+}
+
+/** The HSM may be lost for good, which must hold up neither the cluster nor a restore. It may also return. */
+async function markMount(walk: Walk, namespace: Uuid, uuid: string): Promise<void> {
+  const marked = (mount: MountRecord): MountRecord | undefined =>
+    mount.uuid === uuid && mount.hasRolesOf020 !== true
+      ? { ...mount, hasRolesOf020: true }
+      : undefined;
+  await markEach<MountRecord>(walk, systemArea(namespace, systemKind.mount), marked);
+  await markEach<DeletedItem>(walk, systemArea(namespace, systemKind.deletedItem), (item) => {
+    const mount = item.type === 'mount' ? marked(item.mount) : undefined;
+    return mount && { ...item, mount };
+  });
 }
 
 /** Rewrites the records of an area in batches. Each keeps its deadline. */

@@ -125,8 +125,10 @@ export class Migration implements AsyncDisposable {
     await participation.freshen({ kind: 'linearizable' }, signal);
     const { node, leader, membership } = raft.status();
     if (leader === undefined || leader === node || !membership.voters.includes(node)) return;
-    const { details } = await this.#deps.query(leader);
+    const { details, seal } = await this.#deps.query(leader);
     if (details.isMigrating === true || !gate.awaitsMigration) return;
+    // A leader of the previous release may be in the middle of that restore. A sealed one could not repeat it.
+    if (this.#isRestoring() && seal.state === 'unsealed') return;
     this.#asksAtMs = clock.monotonicMs() + this.#pauseMs;
     this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
     log.warn({ leader }, 'The leader cannot migrate the data: asking it to transfer leadership');

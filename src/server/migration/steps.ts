@@ -43,13 +43,17 @@ export async function migrate(deps: StepDeps, signal: Cancellation): Promise<voi
   for (const step of STEPS) await step(deps, signal);
 }
 
-/** Comes first, because it keeps away the releases that would misread what the other steps write. */
-async function raiseFormat({ records }: StepDeps, signal: Cancellation): Promise<void> {
-  if (allowedFormat(records) >= FORMAT_MIN) return;
-  const changes = new Map([formatNote(FORMAT_MIN)]);
-  if (records.get(ALLOWED_FORMAT_RECORD) === undefined)
-    changes.set(FROM_020_RECORD, Uint8Array.of(1));
-  await write(records, changes, signal);
+/** Comes first, because it keeps away the releases that would misread what the other steps and handlers write. */
+export async function raiseFormat(
+  { records }: Pick<StepDeps, 'records'>,
+  signal: Cancellation,
+): Promise<void> {
+  while (allowedFormat(records) < FORMAT_MIN) {
+    const changes = new Map([formatNote(FORMAT_MIN)]);
+    if (records.get(ALLOWED_FORMAT_RECORD) === undefined)
+      changes.set(FROM_020_RECORD, Uint8Array.of(1));
+    await records.update(changes, signal);
+  }
 }
 
 /** Its last entry opens the gates. */
@@ -63,7 +67,9 @@ async function markDataOf020(deps: StepDeps, signal: Cancellation): Promise<void
     throw new StrongroomError('seal.sealed', 'Cannot migrate the data: this node is sealed');
   const storage = storageAccess(store, { barrier: () => barrier });
   await markMeanings({ storage, runner: new TransactionRunner(storage, deps.commit) }, signal);
-  await write(records, new Map([[FROM_020_RECORD, undefined]]), signal);
+  signal.throwIfAborted();
+  if (await records.update(new Map([[FROM_020_RECORD, undefined]]), signal)) return;
+  throw new StrongroomError('store.conflict', 'Cannot migrate the data: it was changed meanwhile');
 }
 
 async function moveNamespaceKeys({ keyring }: StepDeps): Promise<void> {
@@ -76,14 +82,4 @@ async function convertKeyring({ records, keyring, seal, clock }: StepDeps): Prom
   if (epoch === undefined) return;
   await keyring.exclusively(() => seal.rotateSealWrap(keyring.stored));
   await noteEpoch(records, epoch, clock.wallMs());
-}
-
-async function write(
-  records: SystemRecords,
-  changes: ReadonlyMap<string, Uint8Array | undefined>,
-  signal: Cancellation,
-): Promise<void> {
-  signal.throwIfAborted();
-  if (await records.update(changes, signal)) return;
-  throw new StrongroomError('store.conflict', 'Cannot migrate the data: it was changed meanwhile');
 }

@@ -77,6 +77,8 @@ export interface MountRecord {
   readonly plugin?: ExternalRef;
   /** Changes with each undelete. Tokens of another incarnation are refused. */
   readonly incarnation?: string;
+  /** Set if the migration could not read the mount's roles. Those without a mark then have the meaning of 0.2.0. */
+  readonly hasRolesOf020?: true;
 }
 
 /** The mounts of a namespace, by the segments of their paths. */
@@ -93,6 +95,7 @@ export interface MountRef {
   readonly tuning?: TuningInForce;
   readonly plugin?: ExternalRef | undefined;
   readonly incarnation?: string | undefined;
+  readonly hasRolesOf020?: true | undefined;
   /** The mount's only way to other servers, and to the node's identities, HSM keys and programs. */
   readonly egress: Egress;
   /** Finds an HSM key that the mount may use, by name or id. Only for engines that declare managed keys. */
@@ -124,6 +127,7 @@ export function mountRef(namespace: Uuid, path: string, record: MountRecord): Mo
     tuning: record.tuning ?? {},
     plugin: record.plugin,
     incarnation: record.incarnation,
+    hasRolesOf020: record.hasRolesOf020,
     egress: closedEgress.of(namespace),
     area(kind) {
       areas[kind] ??= { namespace, mount: uuid, kind, owner: { type: record.type, path } };

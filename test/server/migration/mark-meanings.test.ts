@@ -57,8 +57,12 @@ async function mountKv1(v: VaultFixture, policy: string, namespace = ''): Promis
   return await v.codeOf('namespace.mount', mount, { token, namespace });
 }
 
-async function addRole(v: VaultFixture, namespace = ''): Promise<void> {
-  await v.call('namespace.enableAuth', { path: 'approle', type: 'approle' }, { namespace });
+async function addRole(v: VaultFixture, namespace = '', sealWrap = false): Promise<void> {
+  await v.call(
+    'namespace.enableAuth',
+    { path: 'approle', type: 'approle', sealWrap },
+    { namespace },
+  );
   const role = { ...ROLE, roleId: 'far', tokenBoundCidrs: { items: ['10.9.0.0/16'] } };
   await v.call('approle.putRole', role, { namespace });
 }
@@ -175,4 +179,17 @@ test('a policy that fills its log entry still fits with its marks, and still app
   const { token } = await v.call('token.create', { policies: ['large'] });
   const secret = { mount: 'secret', path: `${'a'.repeat(200)}/7`, data: json({ user: 'a' }) };
   expect(await v.codeOf('kv.put', secret, { token })).toBe('ok');
+});
+
+test('roles whose HSM is away hold nothing up, and have the meaning of 0.2.0 when it returns', async () => {
+  await using v = await startVault({ plugins: [approle()] });
+  await addRole(v, '', true);
+  await unmark(v);
+  expect(await canLogIn(v)).toBe(true);
+  v.set.hsmAway = true;
+  await migrate(v);
+  v.set.hsmAway = false;
+  expect(await canLogIn(v)).toBe(false);
+  await v.call('approle.putRole', { ...ROLE, secretIdNumUses: 5 });
+  expect(await canLogIn(v)).toBe(false);
 });

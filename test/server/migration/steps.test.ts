@@ -8,6 +8,7 @@ import {
 } from '../../../src/barrier/index.ts';
 import { FORMAT_MIN, SeededRandom, StrongroomError, systemClock } from '../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
+import { ReplacedStates } from '../../../src/server/backups/replaced/replaced-states.ts';
 import {
   type SystemCommit,
   SystemRecords,
@@ -79,6 +80,7 @@ async function startOld() {
     records,
     gate,
     apply,
+    replaced: new ReplacedStates({ store, clusterId: CLUSTER_ID, keyring: gate.keyring, seal }),
     leader: (commit = sound) => ({
       store,
       commit,
@@ -182,4 +184,22 @@ test('a leader whose marks fail reports why and counts as unfit, until a later a
   isFull = false;
   await vi.waitFor(() => expect(migration.obstacle()).toBe(''));
   expect(migration.unfitness()).toBeUndefined();
+});
+
+test('a restore carries only marked records from a state with data of 0.2.0, which stays unchanged', async () => {
+  const { records, replaced, marks } = await startOld();
+  const { revision } = records;
+  using source = await replaced.present();
+  const area = policiesOf(TENANT);
+  const found = [required(source.view.get(area, ['old']))];
+  for await (const { value } of source.view.walk(area, [])) found.push(value);
+  expect(found.map((bytes) => decodeRecord<PolicyRecord>(bytes).releases)).toEqual([
+    MARKED,
+    MARKED,
+  ]);
+  expect(await source.view.stampOf(area, ['old'])).toMatchObject({ revision });
+  expect({ marks: marks(), revision: records.revision }).toEqual({
+    marks: [undefined, undefined],
+    revision,
+  });
 });

@@ -194,7 +194,9 @@ function login(): Operation {
           boundCidrs,
           // Without a secret id, only the networks restrict who can log in.
           isIssuedAnywhere:
-            role.bindSecretId && boundCidrs.length > 0 && role.bindLoginToTokenCidrs !== true,
+            role.bindSecretId &&
+            boundCidrs.length > 0 &&
+            (role.bindLoginToTokenCidrs ?? c.mount.hasRolesOf020) !== true,
           ...(Object.keys(metadata).length === 0 ? {} : { aliasMetadata: metadata }),
           ...(madeBy === undefined ? {} : { credentialMadeBy: madeBy }),
         };

@@ -30,7 +30,7 @@ export type Role = TokenSettings &
     readonly roleId: string;
     /** Whether secret ids are local to this cluster. Absent in older records. */
     readonly localSecretIds?: boolean;
-    /** Absent in older records, for which it is off. */
+    /** Absent in older records, for which it is off unless the mount `hasRolesOf020`. */
     readonly bindLoginToTokenCidrs?: boolean | undefined;
   };
 

@@ -71,7 +71,9 @@ export function changedRole(
     ...settingsFrom(request, before),
     ...own,
     secretIdBoundCidrs: networks,
-    bindLoginToTokenCidrs: request.bindLoginToTokenCidrs ?? before?.bindLoginToTokenCidrs ?? false,
+    bindLoginToTokenCidrs:
+      request.bindLoginToTokenCidrs ??
+      (before === undefined ? false : before.bindLoginToTokenCidrs),
     roleId,
   });
 }

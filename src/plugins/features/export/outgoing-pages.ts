@@ -264,7 +264,10 @@ function marked(
     return encodeRecord(markedPolicy(storedPolicies.decode(value)));
   const approle = mount?.type === 'approle' && engines.find(({ type }) => type === mount.type);
   if (!approle || kind !== approle.records?.['role']?.number) return value;
-  return encodeRecord({ bindLoginToTokenCidrs: false, ...decodeRecord<object>(value) });
+  return encodeRecord({
+    bindLoginToTokenCidrs: mount.hasRolesOf020 === true,
+    ...decodeRecord<object>(value),
+  });
 }
 
 async function* storedIn(view: StoreView, range: ReturnType<typeof sealedRange>) {

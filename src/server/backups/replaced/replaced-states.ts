@@ -37,6 +37,7 @@ import {
 import { unchanged } from '../../cluster/records/system-records.ts';
 import type { KeyringKeeper, Root } from '../../keys/keyring-keeper.ts';
 import { replacedList } from '../../keys/sealed-records.ts';
+import { asMigrated } from '../../migration/earlier-states.ts';
 import { lineageOf, sharedHistory } from '../restore/lineage.ts';
 import { readerOf } from '../snapshots/staged-state.ts';
 import { StateCopy } from './state-copy.ts';
@@ -149,18 +150,18 @@ export class ReplacedStates {
     return new StateCopy(this.#deps.store, slot);
   }
 
-  /** The cluster's present state, also behind the fence. */
-  present(): SourceState {
-    const { store } = this.#deps;
+  /** The cluster's present state, also behind the fence. Only an interrupted restore leaves it unmigrated. */
+  async present(): Promise<SourceState> {
     const barrier = this.#barrier().aside();
+    const store = await asMigrated(this.#deps.store, barrier);
     const view = openStorageView({ barrier, view: store.view() });
     return { store, view, [Symbol.dispose]: () => view[Symbol.dispose]() };
   }
 
   async open(state: ReplacedState): Promise<SourceState & { readonly barrier: Barrier }> {
     const { keyring, seal, clusterId } = this.#deps;
-    const store = this.copyOf(state);
-    const read = readerOf(store);
+    const copy = this.copyOf(state);
+    const read = readerOf(copy);
     const wrap = await seal.openSnapshotSealWrap(this.#sealWrapOf(state));
     const root = rootOf(state);
     const held: Disposable[] = [wrap, root.key];
@@ -170,8 +171,10 @@ export class ReplacedStates {
     try {
       const sealed = { root, clusterId, blob: read(KEYRING_RECORD) ?? new Uint8Array() };
       const barrier = keyring.openSnapshotBarrier(sealed, (epoch) => wrap.keyFor(epoch), read);
+      held.push(barrier);
+      const store = await asMigrated(copy, barrier);
       const view = openStorageView({ barrier, view: store.view() });
-      held.push(barrier, view);
+      held.push(view);
       return { store, view, root, barrier, [Symbol.dispose]: dispose };
     } catch (error) {
       dispose();
@@ -193,7 +196,7 @@ export class ReplacedStates {
   ): AsyncGenerator<Difference> {
     if (state.losses === 'none') return;
     using source = await this.open(state);
-    using target = this.present();
+    using target = await this.present();
     const isMarked = state.losses !== 'unknown';
     const isShared = sharedHistory(
       { lineage: lineageOf(source.store), revision: state.revision },
@@ -228,7 +231,7 @@ export class ReplacedStates {
     { goingBack, ...comparing }: Comparing,
   ): AsyncGenerator<Difference> {
     using source = await this.open(state);
-    using target = this.present();
+    using target = await this.present();
     const options = {
       ...comparing,
       sourceKnows: (revision: number) => revision <= state.restoredRevision,

@@ -249,7 +249,7 @@ export class RestoreAttempt {
   async #openReplaced(): Promise<SourceState | undefined> {
     const { replaced } = this.#deps;
     const { isIntact, copy } = this.#plan;
-    return isIntact ? replaced.present() : copy && (await replaced.open(copy));
+    return isIntact ? await replaced.present() : copy && (await replaced.open(copy));
   }
 
   /** Reports and carries the differences. It yields those that are lost. Damage must not prevent a restore. */

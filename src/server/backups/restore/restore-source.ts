@@ -1,16 +1,17 @@
 import { createHash, type Hash } from 'node:crypto';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { asAbortSignal, type Cancellation, StrongroomError } from '../../../lib/index.ts';
+import { asAbortSignal, StrongroomError } from '../../../lib/index.ts';
 import { decodeLayout, LAYOUT_RECORD } from '../../../seal/index.ts';
 import type { Store } from '../../../store/index.ts';
 import type { CompareOptions } from '../../../vault/index.ts';
 import { requireRestorable } from '../../cluster/upgrades/formats-in-use.ts';
+import { migrateStaged } from '../../migration/earlier-states.ts';
 import { stageCopy } from '../replaced/keep-state.ts';
 import { digestOf, type ReplacedState, rootOf } from '../replaced/replaced-states.ts';
 import { unarchived } from '../snapshots/snapshot-archive.ts';
 import {
-  migrated,
+  applyTo,
   readerOf,
   type StagedState,
   stageSnapshot,
@@ -67,7 +68,7 @@ export async function stageFile(
     const target = { lineage: lineageOf(store), ofCluster };
     const from = store.revision;
     const open = () => foreignSeals.open({ clusterId, header, read: readerOf(store) }, request);
-    const revisionOf = await migrated(store, open, request.signal);
+    const revisionOf = await migrateStaged(store, open, applyTo);
     return {
       ...staged,
       facts: {
@@ -95,11 +96,7 @@ export async function stageFile(
 }
 
 /** @throws StrongroomError `cluster.change-refused`, `store.disk-full` */
-export async function stageReplaced(
-  deps: RestoreDeps,
-  id: string,
-  signal: Cancellation,
-): Promise<RestoreSource> {
+export async function stageReplaced(deps: RestoreDeps, id: string): Promise<RestoreSource> {
   const { replaced, clusterId, foreignSeals } = deps;
   const state = replaced.require(id);
   deps.requireSpace?.(state.bytes);
@@ -112,7 +109,7 @@ export async function stageReplaced(
     await stageCopy(copy, store, isShared);
     sharedUpTo = store.revision;
     await stageCopy(copy, store, (revision) => !isShared(revision));
-    revisionOf = await migrated(store, () => replaced.open(state), signal);
+    revisionOf = await migrateStaged(store, () => replaced.open(state), applyTo);
   });
   return {
     ...staged,

@@ -67,7 +67,7 @@ export class SnapshotKeeper {
       const { replacedState = '' } = options;
       await using source = await (replacedState === ''
         ? stageFile(this.#options, bytes, options)
-        : stageReplaced(this.#options, replacedState, options.signal));
+        : stageReplaced(this.#options, replacedState));
       return await RestoreAttempt.run(this.#options, source, options);
     } finally {
       this.#busy = false;

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { type Barrier, systemKey } from '../../../barrier/index.ts';
-import type { Cancellation, Clock } from '../../../lib/index.ts';
+import type { Clock } from '../../../lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../lib/telemetry/index.ts';
 import type { Entry, LogIndex } from '../../../raft/index.ts';
 import { LAYOUT_RECORD } from '../../../seal/index.ts';
@@ -13,8 +13,6 @@ import {
 } from '../../../store/index.ts';
 import { type StorageAccess, storageAccess, TransactionRunner } from '../../../vault/index.ts';
 import { hasRecord } from '../../cluster/records/system-records.ts';
-import { isOf020 } from '../../migration/data-of-0.2.0.ts';
-import { migrateStaged } from '../../migration/migrate-staged.ts';
 import { READ_ONCE } from './read-once.ts';
 import { invalid } from './snapshot-failure.ts';
 import { openSnapshotFile } from './snapshot-file.ts';
@@ -92,23 +90,6 @@ export async function stageState(
     await dispose();
     throw error;
   }
-}
-
-/**
- * Migrates a staged state if it needs that.
- * @param open returns the state's own keys, which are disposed of afterwards.
- * @returns a function that returns the revision that a record had before.
- */
-export async function migrated(
-  store: Store,
-  open: () => Promise<Disposable & { readonly barrier: Barrier }>,
-  signal: Cancellation,
-): Promise<(revision: number) => number> {
-  if (!isOf020((name) => hasRecord(store, name))) return (revision) => revision;
-  using keys = await open();
-  const apply = (transaction: Transaction) => applyTo(store, transaction);
-  const previous = await migrateStaged({ store, barrier: keys.barrier, apply }, signal);
-  return (revision) => previous.get(revision) ?? revision;
 }
 
 /** @param keys are disposed of with the result, like the barrier. */

@@ -111,6 +111,8 @@ export class OldPeers implements AsyncDisposable {
       (report) => reportSchema.parse(report).version,
       (error: unknown) => (lacksTheCall(error) ? FIRST_RELEASE : undefined),
     );
+    // A refused node may return upgraded at another address, which it must be able to announce.
+    if (version === undefined && !this.isCleared(node)) this.#reported.delete(node);
     if (version === undefined || version === this.#reported.get(node)) return;
     this.#reported.set(node, version);
     const refusal = this.refusalOf(node);

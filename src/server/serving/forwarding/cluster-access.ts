@@ -1,9 +1,11 @@
-import { type Late, withTimeout } from '../../../lib/index.ts';
+import { FORMAT_MIN, type Late, withTimeout } from '../../../lib/index.ts';
 import { OutageGuard } from '../../../replication/index.ts';
 import { type RunningVault, type VaultBackend } from '../../../vault/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import type { PeerCalls } from '../../cluster/peers/peer-exchange.ts';
+import { allowedFormat } from '../../cluster/upgrades/formats-in-use.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
+import { raiseFormat } from '../../migration/steps.ts';
 import type { ClusterAccess } from '../open-vault.ts';
 import { forwardToLeader } from './forward-to-leader.ts';
 
@@ -29,11 +31,17 @@ export function clusterAccessOf(
   const { participation, identity, config } = parts;
   const timeoutMs = LEADERLESS_TIMEOUTS * config.raft.electionTicks * config.raft.tickMs;
   const guard = new OutageGuard(parts, () => vault.ifSet());
+  let hasFormat = false;
   return {
     isLeader: () => participation.isLeader(),
     requireDiskSpace: () => parts.space.require(),
     isDiskCritical: () => parts.space.isCritical,
-    commit: (transaction, signal) => participation.commit(transaction, signal),
+    commit(transaction, signal) {
+      hasFormat ||= allowedFormat(parts.records) >= FORMAT_MIN;
+      if (hasFormat) return participation.commit(transaction, signal);
+      // A request may be faster than the migration.
+      return raiseFormat(parts, signal).then(() => participation.commit(transaction, signal));
+    },
     confirmReads: (transaction, signal) => participation.confirmReads?.(transaction, signal),
     freshen: (consistency, signal) => guard.freshen(consistency, signal),
     node: identity.node,
