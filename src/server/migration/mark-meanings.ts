@@ -247,7 +247,7 @@ function readIntact<Stored>(
   return bytes === undefined || bytes === DAMAGED ? undefined : decodeRecord<Stored>(bytes);
 }
 
-/** Finds namespaces by the keys of the store, because no index has all of them. One without a key is being erased. */
+/** Finds namespaces by the keys of the store, because no index has all of them. Nothing can be read without an intact key. */
 async function* namespacesWithRecords({ sealed }: SoundView): AsyncIterable<Uuid> {
   invariant(sealed !== undefined, 'A migration needs a view of a store');
   const end = Uint8Array.of(SEALED_SPACE + 1);
@@ -255,7 +255,7 @@ async function* namespacesWithRecords({ sealed }: SoundView): AsyncIterable<Uuid
     const [first] = await sealed.view.range({ start, end, limit: 1 });
     const namespace = first && namespaceOfKey(first.key)?.slice();
     if (namespace === undefined) return;
-    if (sealed.barrier.hasNamespace(namespace)) yield namespace;
+    if (unlessProvedDamaged(() => sealed.barrier.hasNamespace(namespace)) === true) yield namespace;
     start = sealedRange(namespace).end;
   }
 }

@@ -18,6 +18,8 @@ const POLL_MS = 20;
 /** The pause after asking for the leadership. It doubles, because each attempt that fails holds up the writes. */
 const PAUSE_MS = 5_000;
 const PAUSE_MS_MAX = 3_600_000;
+const FAILED =
+  'The migration failed and will be retried. If you cannot remove the cause, the previous release can run the cluster (docs/guides/operations/upgrade.md)';
 
 interface MigrationDeps extends StepDeps, JobDeps {
   readonly gate: { readonly awaitsMigration: boolean };
@@ -106,8 +108,9 @@ export class Migration implements AsyncDisposable {
       await migrate(this.#deps, signal);
     } catch (error) {
       if (signal.aborted) return;
-      if (!hasCode(error, 'store.conflict', 'raft.not-leader', 'raft.outcome-unknown'))
-        this.#failure = error instanceof StrongroomError ? error.code : 'node.internal';
+      if (hasCode(error, 'store.conflict', 'raft.not-leader', 'raft.outcome-unknown')) throw error;
+      if (this.#failure === undefined) log.error({ error: String(error) }, FAILED);
+      this.#failure = error instanceof StrongroomError ? error.code : 'node.internal';
       throw error;
     }
     this.#failure = undefined;

@@ -203,3 +203,11 @@ test('a restore carries only marked records from a state with data of 0.2.0, whi
     revision,
   });
 });
+
+test('a namespace with a damaged key does not keep the state closed', async () => {
+  const { records, gate, leader } = await startOld();
+  await leader().keyring.namespaceKeys.moveOutOfKeyring();
+  await records.update(new Map([[namespaceKeyRecord(TENANT), Uint8Array.of(1)]]), signal);
+  await migrate(leader(), signal);
+  expect(gate.barrier()).toBeDefined();
+});

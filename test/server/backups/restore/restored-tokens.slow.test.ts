@@ -1,6 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Barrier, sealedRange, systemKey } from '../../../../src/barrier/index.ts';
-import { hasCode, StrongroomError, SystemRandom, utf8Bytes } from '../../../../src/lib/index.ts';
+import { FORMAT_MIN, hasCode, StrongroomError, SystemRandom, utf8Bytes } from '../../../../src/lib/index.ts';
+import { systemWrites } from '../../../../src/server/cluster/records/system-records.ts';
+import { formatNote } from '../../../../src/server/cluster/upgrades/formats-in-use.ts';
 import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
 import { approle } from '../../../../src/plugins/auth/index.ts';
 import { pkiEngine, sshEngine } from '../../../../src/plugins/engines/index.ts';
@@ -73,7 +75,7 @@ beforeEach(async () => {
     }),
   );
   const layout = { kind: 'put', key: systemKey('seal/layout'), value } as const;
-  await commit({ reads: [], writes: [layout] });
+  await commit({ reads: [], writes: [layout, ...systemWrites(new Map([formatNote(FORMAT_MIN)]))] });
   // This vault has no seal, and all its snapshots have the same keys.
   const lent = () =>
     Object.assign(fixture.barrier()?.aside() as Barrier, { [Symbol.dispose]() {} });
@@ -91,6 +93,7 @@ beforeEach(async () => {
     foreignSeals: {
       resealer: () => new Resealer(lent(), lent()),
       authenticate: () => Promise.resolve([]),
+      open: () => Promise.reject(new Error('No snapshot needs a migration')),
       takeOver: () => Promise.resolve(new Map()),
     },
     replaced: new ReplacedStates(keys),
