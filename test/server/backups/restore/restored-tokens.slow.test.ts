@@ -1,8 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Barrier, sealedRange, systemKey } from '../../../../src/barrier/index.ts';
-import { FORMAT_MIN, hasCode, StrongroomError, SystemRandom, utf8Bytes } from '../../../../src/lib/index.ts';
-import { systemWrites } from '../../../../src/server/cluster/records/system-records.ts';
-import { formatNote } from '../../../../src/server/cluster/upgrades/formats-in-use.ts';
+import {
+  FORMAT_MIN,
+  hasCode,
+  StrongroomError,
+  SystemRandom,
+  utf8Bytes,
+} from '../../../../src/lib/index.ts';
 import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
 import { approle } from '../../../../src/plugins/auth/index.ts';
 import { pkiEngine, sshEngine } from '../../../../src/plugins/engines/index.ts';
@@ -18,6 +22,8 @@ import {
 } from '../../../../src/server/backups/replaced/replaced-states.ts';
 import { Resealer } from '../../../../src/server/backups/restore/resealer.ts';
 import { SnapshotKeeper } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
+import { systemWrites } from '../../../../src/server/cluster/records/system-records.ts';
+import { formatNote } from '../../../../src/server/cluster/upgrades/formats-in-use.ts';
 import {
   encodeTransaction,
   type Transaction,
