@@ -94,6 +94,7 @@ beforeEach(async () => {
   keeper = new SnapshotKeeper({
     ...keys,
     admit: () => commit,
+    reports: async () => new Map(),
     folder: temporaryFolder(),
     isControlKey: (text) => text === 'control',
     foreignSeals: {
