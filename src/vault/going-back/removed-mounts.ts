@@ -60,7 +60,8 @@ export async function* removedMount(
         )
       : revocation(to.namespace.path, `sys/mounts/${path}`, `engine ${path}, ${event}`);
   if (!isDisabled) return yield named('moved to another path');
-  if (!isAuth && !key) return yield named('disabled');
+  // The keys that it got after the snapshot are carried into it, so it must wait for their sake, too.
+  if (!isAuth && !key && item?.hasKeys !== true) return yield named('disabled');
   const disable = async (storage: StorageTransaction) => {
     const entry = storage.get(area, segments);
     const record = entry && decodeRecord<MountRecord>(entry);

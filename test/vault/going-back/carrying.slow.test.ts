@@ -128,7 +128,7 @@ const actions: Readonly<Record<string, (name: string, n: number) => readonly Req
   ],
 };
 
-const ONLY_NAMED = /^revocation: (engine \w+, disabled$|.*cannot wait)/;
+const ONLY_NAMED = /^revocation: engine \w+, disabled$/;
 const TRANSIT = ['encrypt', 'create', 'rotate', 'trim', 'delete'];
 
 /** Keys for identity tokens are left out, because only their public halves have to last. */

@@ -83,6 +83,18 @@ test('an exportable key of the same name exports none of the carried versions, a
   expect(warnings).toEqual([expect.stringContaining('rewrap')]);
 });
 
+test('an engine that got its first key after the snapshot, and was then disabled, waits with that key', async () => {
+  await using v = await rewindableVault('transit');
+  await v.save();
+  const opens = await encrypted(v);
+  await v.send('DELETE sys/mounts/transit');
+  await v.restore();
+  await v.carry();
+  expect([await opens(), await v.differences()]).toEqual([false, []]);
+  await v.fixture.call('deleted.undelete', { item: 'transit' });
+  expect(await opens()).toBe(true);
+});
+
 test('a key brings its mount and namespaces, under other names if their paths are taken', async () => {
   await using v = await rewindableVault();
   await v.save();
