@@ -193,3 +193,32 @@ test('roles whose HSM is away hold nothing up, and have the meaning of 0.2.0 whe
   await v.call('approle.putRole', { ...ROLE, secretIdNumUses: 5 });
   expect(await canLogIn(v)).toBe(false);
 });
+
+test.each([
+  ['approle.putRole', { secretIdNumUses: 5 }],
+  ['approle.putRoleId', { roleId: 'other' }],
+  ['approle.putRoleField', { field: 'secret-id-num-uses', secretIdNumUses: 5 }],
+  ['approle.deleteRoleField', { field: 'secret-id-num-uses' }],
+])(
+  'a role shows the meaning that it takes from its mount, and %s stores it',
+  async (name, change) => {
+    await using v = await startVault({ plugins: [approle()] });
+    await addRole(v, '', true);
+    await unmark(v);
+    v.set.hsmAway = true;
+    await migrate(v);
+    v.set.hsmAway = false;
+    const mark = { bindLoginToTokenCidrs: true };
+    expect(await v.call('approle.getRole', ROLE)).toMatchObject(mark);
+
+    await v.call(name, { ...ROLE, ...change });
+    using view = v.core.storage.view();
+    const stored: unknown[] = [];
+    for await (const [{ type, uuid }] of storedMounts.walk(view, ROOT_NAMESPACE)) {
+      if (type !== 'approle') continue;
+      const area = { namespace: ROOT_NAMESPACE, mount: fromHex(uuid), kind: 1 };
+      for await (const { value } of view.walk(area, [])) stored.push(decodeRecord(value));
+    }
+    expect(stored).toMatchObject([mark]);
+  },
+);

@@ -2,7 +2,7 @@ import { invalidRequest } from '../../../lib/index.ts';
 import { defineOperation, type Operation, pluginError } from '../../../vault/index.ts';
 import * as messages from './messages.ts';
 import { ROLE, type Role, roles } from './records.ts';
-import { changedRole, requireBound } from './roles.ts';
+import { changedRole, marked, requireBound } from './roles.ts';
 
 type RoleField = Exclude<keyof Role, 'roleId'> & keyof typeof messages.roleChange;
 
@@ -65,7 +65,7 @@ export function roleFieldOperations(): readonly Operation[] {
         kind: 'write',
         handle(c, request) {
           const field = fieldOf(request.field);
-          const before = roles.require(c, request.role);
+          const before = marked(c, roles.require(c, request.role));
           if (request[field] === undefined) throw invalidRequest(`missing ${request.field}`);
           const change = { [field]: request[field] };
           roles.write(c, request.role, changedRole(change, before, before.roleId));
@@ -84,7 +84,7 @@ export function roleFieldOperations(): readonly Operation[] {
         kind: 'write',
         handle(c, request) {
           const field = fieldOf(request.field);
-          const role = { ...roles.require(c, request.role), [field]: usual[field] };
+          const role = { ...marked(c, roles.require(c, request.role)), [field]: usual[field] };
           roles.write(c, request.role, requireBound(role));
           return {};
         },

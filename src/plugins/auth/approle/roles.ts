@@ -6,6 +6,7 @@ import {
   type MessageOf,
   type Operation,
   REPLICATED_SECRET_IDS,
+  type ReadContext,
   type WriteContext,
 } from '../../../vault/index.ts';
 import { checkNetworks } from '../bound-addresses.ts';
@@ -24,7 +25,7 @@ export function roleOperations(): readonly Operation[] {
       defaults,
       changed(c, request, before, name) {
         const roleId = request.roleId || (before?.roleId ?? newUuid(c.random));
-        const role = changedRole(request, before, roleId);
+        const role = changedRole(request, before && marked(c, before), roleId);
         indexRoleId(c, name, roleId, before);
         return role;
       },
@@ -33,8 +34,13 @@ export function roleOperations(): readonly Operation[] {
     }),
     ...roles.others({
       delete: 'Deletes a role with its secret ids; existing tokens stay valid',
-      describe(role) {
-        const { roleId: _, localSecretIds = false, bindLoginToTokenCidrs, ...rest } = role;
+      describe(role, c) {
+        const {
+          roleId: _,
+          localSecretIds = false,
+          bindLoginToTokenCidrs,
+          ...rest
+        } = marked(c, role);
         // Vault has no such setting, so programs that copy or compare roles see it only where somebody has set it.
         return { ...rest, localSecretIds, ...(bindLoginToTokenCidrs && { bindLoginToTokenCidrs }) };
       },
@@ -55,6 +61,11 @@ export function dropSecretIds(
   storage.delete(mount.area(kinds.importedKey), [role]);
   storage.deleteBelow(mount.area(kinds.secretId), [role]);
   storage.deleteBelow(mount.area(kinds.accessor), [role]);
+}
+
+/** Adds the meaning that a role takes from its mount, because restores and exports copy the role without the mount. */
+export function marked({ mount }: Pick<ReadContext, 'mount'>, role: Role): Role {
+  return { ...role, bindLoginToTokenCidrs: role.bindLoginToTokenCidrs ?? mount.hasRolesOf020 };
 }
 
 /** Applies a request to a role. Settings that the request lacks stay unchanged. */
@@ -135,7 +146,7 @@ function roleIds(): readonly Operation[] {
         handle(c, { role, roleId }) {
           const before = roles.require(c, role);
           indexRoleId(c, roles.spelled(role), roleId, before);
-          roles.write(c, role, { ...before, roleId });
+          roles.write(c, role, { ...marked(c, before), roleId });
           return {};
         },
       },
