@@ -383,7 +383,7 @@ export class Calls {
   /** Whether every node that can be called fails for a reason that waiting does not cure, such as another CA. */
   #isHopeless(node: Node, error: StrongroomError, attempts: Attempts): boolean {
     const { hopeless, options } = attempts;
-    if (error.details['isLasting'] !== true) return false;
+    if (error.details['isLasting'] !== true && error.code !== 'node.too-old') return false;
     hopeless.add(node.target);
     if (options.address !== undefined) return true;
     return this.#allowed(attempts).every(({ target }) => hopeless.has(target));
@@ -454,12 +454,16 @@ function attemptTimeoutMs({ call, repeat, options }: Attempts, leftMs: number): 
 
 /** Whether another node may answer where this one did not. */
 function isNodeAtFault(error: StrongroomError): boolean {
-  return error.traits.retry === 'other-node' || error.code === 'request.deadline-exceeded';
+  return (
+    error.traits.retry === 'other-node' ||
+    hasCode(error, 'request.deadline-exceeded', 'node.too-old')
+  );
 }
 
 /** Whether a failed call may be retried: only if it certainly did nothing, or is safe to repeat. */
 function mayRetry(error: StrongroomError, { repeat, options }: Attempts): boolean {
-  if (options.signal?.aborted === true || error.traits.retry === 'never') return false;
+  if (options.signal?.aborted === true) return false;
+  if (error.traits.retry === 'never') return error.code === 'node.too-old';
   // A final failure is not retried, because no node remembers the outcome of the write any more.
   if (String(error.details['isFinal']) === 'true') return false;
   return repeat !== 'never' || !mayBeApplied(error);

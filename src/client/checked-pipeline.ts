@@ -3,6 +3,7 @@ import {
   deferred,
   errorMessage,
   requireRecentNode,
+  rethrowUnless,
   type StrongroomError,
   VERSION_HEADER,
 } from '../lib/index.ts';
@@ -58,7 +59,14 @@ export class CheckedPipeline extends PipelinedCall {
       this.close(`${target} did not respond within ${clientBounds.connectMs} ms`);
       onSilent();
     });
+    // A proxy may hold the headers back until the first response. The check itself reports a failure of the stream.
+    const prompt = clock.after(clientBounds.headersMs, () => {
+      this.#requestVersion().catch((error: unknown) =>
+        rethrowUnless(error, ['client.unreachable']),
+      );
+    });
     const announced = await this.#announced;
+    prompt.cancel();
     timer.cancel();
     if (typeof announced === 'object') throw notSent(announced);
     requireRecentNode(target, announced ?? (await this.#requestVersion()));

@@ -59,8 +59,6 @@ export interface ClientOptions {
    * Whether to use the proxy in the environment variable `grpc_proxy`, except for hosts in `no_proxy`. Default: true.
    */
   readonly proxy?: boolean | undefined;
-  /** Turns off the refusal of nodes before the previous release, which may ignore what a call asks for. For tests of upgrades. */
-  readonly acceptsOldNodes?: boolean | undefined;
   /** Operations of plug-ins, as they declare them. The client's protocol files do not include them. */
   readonly operations?: readonly DeclaredOperation[] | undefined;
   readonly clock?: Clock | undefined;
@@ -109,6 +107,7 @@ export interface ClientSettings {
   readonly timeoutMs: number;
   readonly onWaiting: (because: StrongroomError, elapsedMs: number) => void;
   readonly proxy: boolean;
+  /** Turns off the refusal of nodes before the previous release. It is no public option, because only tests of upgrades need it. */
   readonly acceptsOldNodes: boolean;
   readonly clock: Clock;
   readonly random: Random;
@@ -142,7 +141,7 @@ export function settingsFrom(
     onWaiting: options.onWaiting ?? (() => {}),
     // The proxies for browsing (`https_proxy`) rarely lead to a vault in the internal network, so they are ignored.
     proxy: (options.proxy ?? true) && (process.env['grpc_proxy'] ?? '') !== '',
-    acceptsOldNodes: options.acceptsOldNodes ?? false,
+    acceptsOldNodes: 'acceptsOldNodes' in options && options.acceptsOldNodes === true,
     clock: options.clock ?? waitingClock,
     random: options.random ?? new SystemRandom(),
   };
@@ -176,6 +175,8 @@ export const clientBounds = {
   connectMs: 3_000,
   /** How long other nodes have to respond, after one has reported an outage. */
   probeMs: 1_500,
+  /** How long a write waits for the headers of a new pipeline before the client requests the node's status. */
+  headersMs: 1_000,
   backoff: { minMs: 20, maxMs: 500 },
   /** How long a node that failed is tried last. */
   avoidMs: 5_000,

@@ -42,26 +42,71 @@ test('a read does not wait for the headers', async () => {
 });
 
 test('a write that has waited for the headers in vain is reported as not sent', async () => {
-  const { client, received } = await clientOfNode({ version: '1.0.0', announces: 'after a call' });
+  const { client, received } = await clientOfNode({ version: '1.0.0', announces: 'never' });
   await expect(client.call('kv.put', secret, { attemptsMax: 1 })).rejects.toMatchObject({
     code: 'client.unreachable',
     details: { isSent: false },
   });
-  expect(received).toEqual([]);
+  expect(received).toEqual(['seal.status']);
 });
 
+test('a write passes a proxy that holds the headers back until the first response', async () => {
+  const { client, received } = await clientOfNode({ version: '1.0.0', announces: 'after a call' });
+  await client.call('kv.put', secret, { attemptsMax: 1 });
+  expect(received).toEqual(['seal.status', 'kv.put']);
+});
+
+test.each(['kv.put', 'kv.get'] as const)(
+  '%s goes past an old node to a recent one',
+  async (name) => {
+    const old = await startNode({ version: '0.3.0' });
+    const recent = await startNode({ version: '1.0.0', announces: 'at once' });
+    const client = await clientOf([old, recent]);
+    await client.call(name, secret);
+    expect(old.received).toContain('seal.status');
+    expect(old.received).not.toContain('kv.put');
+    expect(recent.received).toContain(name);
+  },
+);
+
+test('a call fails without waiting once every node has proved too old', async () => {
+  const nodes = [await startNode({ version: '0.3.0' }), await startNode({ version: '0.2.0' })];
+  const client = await clientOf(nodes);
+  await expect(client.call('kv.put', secret, { timeoutMs: 600_000 })).rejects.toMatchObject(
+    refusal,
+  );
+  for (const { received } of nodes) expect(received).toEqual(['seal.status']);
+});
+
+interface MockNode {
+  readonly version: string;
+  readonly announces?: 'at once' | 'after a call' | 'never';
+}
+
+async function clientOfNode(options: MockNode) {
+  const node = await startNode(options);
+  return { client: await clientOf([node]), received: node.received };
+}
+
+async function clientOf(nodes: readonly { readonly address: string }[]) {
+  const client = await connect({ addresses: nodes.map(({ address }) => address) });
+  onTestFinished(() => client.close());
+  return client;
+}
+
 /** A pipeline as in `pipeline.proto`, which gives every call an empty response, and its status the version. */
-async function clientOfNode(node: { version: string; announces?: 'at once' | 'after a call' }) {
+async function startNode(node: MockNode) {
   const { path, request, response } = methods['pipeline.open'];
   const status = encodeMessage(methods['seal.status'].response, { version: node.version });
   const headers = new Metadata();
   if (node.announces !== undefined) headers.set(VERSION_HEADER, node.version);
   const received: string[] = [];
   const open = (stream: ServerDuplexStream<Buffer, Buffer>) => {
-    if (node.announces !== 'after a call') stream.sendMetadata(headers);
+    if ((node.announces ?? 'at once') === 'at once') stream.sendMetadata(headers);
     stream.on('data', (bytes: Buffer) => {
       const { calls } = decodeMessage(request, bytes);
       received.push(...calls.map(({ operation }) => operation));
+      if (node.announces === 'never') return;
       const answers = calls.map(({ id, operation }) =>
         operation === 'seal.status' ? { id, response: status } : { id },
       );
@@ -75,10 +120,6 @@ async function clientOfNode(node: { version: string; announces?: 'at once' | 'af
   const port = await new Promise<number>((resolve) => {
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_, at) => resolve(at));
   });
-  const client = await connect({ addresses: [`http://127.0.0.1:${port}`] });
-  onTestFinished(async () => {
-    await client.close();
-    server.forceShutdown();
-  });
-  return { client, received };
+  onTestFinished(() => server.forceShutdown());
+  return { address: `http://127.0.0.1:${port}`, received };
 }

@@ -145,7 +145,7 @@ export class LocalCluster implements AsyncDisposable {
       // Callers choose the nodes, and count their requests.
       discoversEarly: false,
       // Tests of upgrades fill the nodes of any release.
-      acceptsOldNodes: this.program !== undefined,
+      ...(this.program !== undefined && { acceptsOldNodes: true }),
     });
     this.#clients.push(client);
     return client;

@@ -50,7 +50,14 @@ export async function requestPath(
 function mayTryAnother(error: StrongroomError, request: PathRequest): boolean {
   if (isRead(request)) return error.traits.retry === 'other-node';
   if (error.details['mayBeApplied'] === true) return false;
-  return hasCode(error, 'client.unreachable', 'seal.sealed', 'node.stopping', 'raft.no-leader');
+  return hasCode(
+    error,
+    'client.unreachable',
+    'seal.sealed',
+    'node.stopping',
+    'node.too-old',
+    'raft.no-leader',
+  );
 }
 
 function isRead({ method }: Pick<PathRequest, 'method'>): boolean {

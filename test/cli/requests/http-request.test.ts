@@ -62,6 +62,21 @@ it.each([
   expect(methods).toEqual(isSent ? ['GET', 'PUT'] : ['GET']);
 });
 
+it('a write goes past an old node to a recent one', async () => {
+  const written: string[] = [];
+  const node = (version: string) =>
+    createServer(({ method }, response) => {
+      if (method === 'PUT') written.push(version);
+      response.end(JSON.stringify({ version: `1.17.0+strongroom-${version}-5d41402abc4b` }));
+    }).listen(0, '127.0.0.1');
+  await using old = node('0-3-0');
+  await using recent = node('0-4-0');
+  await Promise.all([once(old, 'listening'), once(recent, 'listening')]);
+  const { signal } = new AbortController();
+  await requestPath(targetOf([old, recent]), { method: 'PUT', path: 'a' }, signal);
+  expect(written).toEqual(['0-4-0']);
+});
+
 function targetOf(servers: readonly Server[]) {
   return {
     addresses: servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`),
