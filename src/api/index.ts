@@ -7,7 +7,6 @@ export {
 export { asFailure } from './calls/as-failure.ts';
 export { type ApiBounds, defaultApiBounds } from './calls/bounds.ts';
 export type { ForwardTo } from './calls/call-runner.ts';
-export {} from './calls/consistency.ts';
 export { takeNotes } from './calls/response-notes.ts';
 export type { RestoreOptions, SnapshotControls } from './calls/snapshot-controls.ts';
 export { type RestoreResult, restoreResult } from './calls/snapshot-controls.ts';

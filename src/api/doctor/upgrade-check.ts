@@ -11,8 +11,6 @@ export const upgradeCheck: Check = {
   about: 'No data format waits for an upgrade to be finished',
   problem: 'An upgrade is not finished',
   why: 'The cluster can still go back to the previous release, but refuses features that need a new data format',
-  // Earlier releases report no format.
-  applies: async (facts) => (await facts.query('seal.status', {})).dataFormat > 0,
   async look(facts) {
     const nodes = [...(await facts.ofEachNode('seal.status')).values()];
     const waiting = nodes.find(({ pendingDataFormat }) => pendingDataFormat > 0);

@@ -69,7 +69,7 @@ export class VaultSession implements Disposable {
   #usedAtMs = 0;
   #token: Token | undefined;
   #login: Promise<Answers> | undefined;
-  /** Whether the server supports batch reads. Vault and older nodes don't. */
+  /** Whether the server supports batch reads. Vault doesn't. */
   #hasBatches = true;
 
   /** @throws StrongroomError `request.invalid` */
@@ -270,7 +270,7 @@ function tokenIn(auth: Auth | undefined | null, sinceMs: number): Token {
 }
 
 /**
- * Whether the server doesn't support batches. An older node hides its paths from unauthenticated clients. A refused
+ * Whether the server doesn't support batches. Vault hides its paths from unauthenticated clients. A refused
  * login has another code.
  */
 function isUnknown({ status, headers }: VaultResponse): boolean {

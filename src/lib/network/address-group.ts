@@ -49,7 +49,7 @@ export function requireSeen(peer: string): void {
   if (!peer.includes(REPORTED_SEPARATOR)) return;
   throw new StrongroomError(
     'seal.sealed',
-    "Cannot verify the client's address: the request was forwarded by a node that is sealed or runs an earlier release; use another node",
+    "Cannot verify the client's address: the request was forwarded by a node that is sealed; use another node",
   );
 }
 

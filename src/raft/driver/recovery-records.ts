@@ -20,7 +20,7 @@ export interface Reminder {
   readonly indexTerm?: Term | undefined;
   /** The sender's term, if known. It may have won a vote in it, and lost the record of that in a crash. */
   readonly term?: Term | undefined;
-  /** The voters that the sender knows of, even if it has not applied their promotion; empty from older versions. */
+  /** The voters that the sender knows of, even if it has not applied their promotion. */
   readonly voters: readonly NodeId[];
 }
 

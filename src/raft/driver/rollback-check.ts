@@ -57,7 +57,7 @@ export class RollbackCheck {
   /** The latest reminder of each node. */
   readonly #reminders = new Map<NodeId, Reminder>();
   #latestTerm = 0 as Term;
-  /** A node responded without a reminder, as the first release does. */
+  /** A node responded without a reminder, so its log is unknown. */
   #isPartial = false;
 
   constructor(options: RollbackCheckOptions) {

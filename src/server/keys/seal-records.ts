@@ -45,28 +45,17 @@ export class ReplicatedSealRecords implements SealRecords {
       kind: 'seal-records',
       changes: toBase64(changes),
       expected: toBase64(expected),
+      ...(proof && { proof: Buffer.from(proof).toString('base64') }),
     } as const;
     const { callLeader, catchUp } = this.#deps;
     try {
-      if (proof === undefined) await callLeader(request);
-      else await this.#sendWithProof(request, proof);
+      await callLeader(request);
     } catch (error) {
       // The caller will read the records and try again, so it must see the change that was in the way.
       if (hasCode(error, 'store.conflict')) await catchUp(AbortSignal.timeout(WRITE_MS));
       throw error;
     }
     await catchUp(AbortSignal.timeout(WRITE_MS));
-  }
-
-  /** Sends a change to the leader with a proof. A leader of an older version can't read one, and needs none. */
-  async #sendWithProof(request: SealWrite, proof: Uint8Array): Promise<void> {
-    const { callLeader } = this.#deps;
-    try {
-      await callLeader({ ...request, proof: Buffer.from(proof).toString('base64') });
-    } catch (error) {
-      if (!hasCode(error, 'request.invalid')) throw error;
-      await callLeader(request);
-    }
   }
 
   /**

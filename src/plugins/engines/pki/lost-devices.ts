@@ -14,12 +14,11 @@ const lostDevices = new MountRecords<LostDevice>(kinds.lostDevice);
 /** The path of a lost device's record: a hash, because its name can be too long and contain any character. */
 const pathOf = (name: string) => [hex(sha256(name))];
 
-/** Host names ignore letter case. Earlier releases only know a name as it was typed. */
+/** Host names ignore letter case. Earlier releases stored a name only as it was typed. */
 const spellingsOf = (name: string) => [...new Set([name, name.toLowerCase()])];
 
 export function markLost(at: WriteIn, name: string, nowMs: number): void {
-  for (const spelling of spellingsOf(name))
-    lostDevices.write(at, pathOf(spelling), { lostAtMs: nowMs });
+  lostDevices.write(at, pathOf(name.toLowerCase()), { lostAtMs: nowMs });
 }
 
 /**

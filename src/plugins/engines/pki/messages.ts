@@ -112,8 +112,6 @@ function pathLengthSent(sent: unknown): unknown {
   return isNone ? undefined : Number(sent);
 }
 
-const constraint = (about: string) => ({ ...texts(about) }) as const;
-
 /** Fields for the certificate of an authority. */
 export const authorityFields = {
   ...wantedFields,
@@ -130,13 +128,13 @@ export const authorityFields = {
     about: 'Maximum number of intermediate CAs below it; default unlimited',
   },
   permittedDnsDomains: texts('The only domains for which it may issue certificates; none: any'),
-  permittedIpRanges: constraint('The only networks; none: any'),
-  permittedEmailAddresses: constraint('The only mailboxes, or their domains; none: any'),
-  permittedUriDomains: constraint('The only domains of URIs; none: any'),
-  excludedDnsDomains: constraint('Domains for which it may not issue certificates'),
-  excludedIpRanges: constraint('Excluded networks'),
-  excludedEmailAddresses: constraint('Excluded mailboxes, or their domains'),
-  excludedUriDomains: constraint('Excluded domains of URIs'),
+  permittedIpRanges: texts('The only networks; none: any'),
+  permittedEmailAddresses: texts('The only mailboxes, or their domains; none: any'),
+  permittedUriDomains: texts('The only domains of URIs; none: any'),
+  excludedDnsDomains: texts('Domains for which it may not issue certificates'),
+  excludedIpRanges: texts('Excluded networks'),
+  excludedEmailAddresses: texts('Excluded mailboxes, or their domains'),
+  excludedUriDomains: texts('Excluded domains of URIs'),
   keyUsage: texts('Additional key usages besides signing certificates and CRLs'),
   ...signatureFields,
   ...formFields,

@@ -14,7 +14,7 @@ export interface TransportHandlers {
   restarted(node: NodeId): void;
   /** Called when `node` greets this one. @returns the reminder to send back. */
   greeted(node: NodeId, incarnation: number): Reminder;
-  /** Called when `node` has accepted this one's greeting. Older versions send no `reminder`. */
+  /** Called when `node` has accepted this one's greeting. It sends no `reminder` if it does not run this group. */
   reminded(node: NodeId, reminder: Reminder | undefined): void;
   /** Called when `node` passes on the pledges of other nodes. */
   receivePledges(node: NodeId, pledges: readonly PeerPledge[]): void;

@@ -9,8 +9,6 @@
  *   revision. A copy is erased in the same entry that removes it from the list.
  * - a wrong clock, because only the list of deleted items decides when a state is purged.
  * - a restore in progress, because it retains both, and the root namespace's key stays readable throughout.
- * - mixed releases, because before data format 6 a copy lasts only for its restore. If an older leader repeats that
- *   restore, it erases the list before any content, and refuses the flag that needs the copy.
  */
 import { createHmac } from 'node:crypto';
 import { type Barrier, systemKey } from '../../../barrier/index.ts';

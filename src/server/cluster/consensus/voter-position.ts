@@ -93,7 +93,7 @@ export class VoterPosition implements Disposable {
     this.#entries.set(Math.max(0, commit - applied));
     this.#seconds.set(lagMs / 1_000);
     const { freshness } = this.#options;
-    // The leader runs an earlier version, which sends no confirmations by itself, or there is none.
+    // The leader's confirmations are late, or there is no leader.
     if (freshness.stalenessMs() > LOOK_MS) freshness.probe();
   }
 }

@@ -15,7 +15,6 @@ export function isNewerBuild(one: BuildReport, other: BuildReport): boolean {
   if (mine === undefined || theirs === undefined) return false;
   const at = mine.findIndex((number, part) => number !== theirs[part]);
   if (at !== -1) return (mine[at] ?? 0) > (theirs[at] ?? 0);
-  // The first builds report no date.
   return (one.details.sourceDateMs ?? 0) > (other.details.sourceDateMs ?? 0);
 }
 
