@@ -127,10 +127,18 @@ it('a deleted key stays seal-wrapped, gets a new name only with the right to mov
   expect(await waitingPaths(v)).toEqual([]);
 });
 
-it('a key whose deletion overlaps that of its engine returns after the engine', async () => {
+it('the deletion of a key is refused if that of its engine overtakes it, and the key returns with the engine', async () => {
   const v = await start(deletable);
   v.set.beforeCommit = async () => void (await v.callOther('namespace.unmount', { path: 'm' }));
+  expect(await v.codeOf('transit.deleteKey', key)).toBe('mount.not-found');
+  await v.call('deleted.undelete', { item: 'm' });
+  expect(await v.codeOf('transit.deleteKey', key)).toBe('ok');
+});
+
+it('a key that was deleted before its engine returns after the engine', async () => {
+  const v = await start(deletable);
   await v.call('transit.deleteKey', key);
+  await v.call('namespace.unmount', { path: 'm' });
   await expect(v.call('deleted.undelete', { item: 'm/keys/k' })).rejects.toThrow(
     'Undelete that first',
   );

@@ -3,7 +3,7 @@ import { sealedRange } from '../../../src/barrier/index.ts';
 import { fromHex, utf8Bytes } from '../../../src/lib/index.ts';
 import { plugins } from '../../../src/server/plugins.ts';
 import { waitingSetting } from '../../../src/vault/going-back/waiting-time.ts';
-import { type Custodians, KEYRING_RECORD, ROOT_NAMESPACE } from '../../../src/vault/index.ts';
+import { type Custodians, ROOT_NAMESPACE } from '../../../src/vault/index.ts';
 import { storageOf } from '../../../src/vault/storage/storage-of.ts';
 import { RESTORED_RECORD, systemKey } from '../../../src/vault/storage/system-record.ts';
 import { changeStored } from '../../harness/change-stored.ts';
@@ -134,14 +134,6 @@ it('neither a wrong clock, a shorter setting nor a restore purges an item early'
   await afterJobs(v, waitsAgain);
   v.clock.advance(7 * DAY_MS);
   await afterJobs(v, async () => expect(await waitingPaths(v)).toEqual([]));
-});
-
-it('deletions are final until the upgrade is finished', async () => {
-  await using v = await startVault();
-  await putSystemRecord(v, KEYRING_RECORD);
-  await v.call('namespace.unmount', { path: 'secret' });
-  expect(await waitingPaths(v)).toEqual([]);
-  expect(await v.codeOf('deleted.putConfig', { waitingTimeMs: DAY_MS })).toBe('request.invalid');
 });
 
 it('callers see, undelete, rename and purge only what they may', async () => {

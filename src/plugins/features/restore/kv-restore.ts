@@ -61,8 +61,24 @@ export function kvRestoreOperations(deps: RestoreDeps, sessions: Sessions): read
         handle: (c, request) => ({ session: sessions.open(c, { ...request, source: '' }) }),
       },
     }),
-    uploadOperation({ name: 'restore.kvUpload', pathTemplate }, session, sessions),
-    closeOperation({ name: 'restore.kvClose', pathTemplate }, session, sessions),
+    uploadOperation(
+      {
+        name: 'restore.kvUpload',
+        pathTemplate,
+        summary: 'Adds a chunk to the backup of "kv restore"; an empty one ends the file',
+      },
+      session,
+      sessions,
+    ),
+    closeOperation(
+      {
+        name: 'restore.kvClose',
+        pathTemplate,
+        summary: 'Ends a session of "kv restore", and deletes its backup',
+      },
+      session,
+      sessions,
+    ),
     defineOperation({
       ...face,
       name: 'restore.kvBegin',

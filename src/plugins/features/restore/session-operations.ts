@@ -14,14 +14,14 @@ import { useConsent } from './staging.ts';
 
 export const face = { capability: 'update', rootNamespaceOnly: true, repeat: 'always' } as const;
 
-type Address = { readonly name: string; readonly pathTemplate: string };
+type Address = { readonly name: string; readonly pathTemplate: string; readonly summary?: string };
 type IdField = { readonly type: 'string'; readonly max: number; readonly about: string };
 
 export function uploadOperation(address: Address, id: IdField, sessions: Sessions): Operation {
   return defineOperation({
     ...face,
-    ...address,
     summary: 'Adds a chunk to the backup; an empty one ends the file, which is then checked',
+    ...address,
     request: {
       session: id,
       offset: { type: 'uint64', about: 'The number of bytes before this chunk' },
@@ -51,8 +51,8 @@ export function uploadOperation(address: Address, id: IdField, sessions: Session
 export function closeOperation(address: Address, id: IdField, sessions: Sessions): Operation {
   return defineOperation({
     ...face,
-    ...address,
     summary: 'Ends a session, and deletes its backup from the leader',
+    ...address,
     request: { session: id },
     response: { revision },
     run: {

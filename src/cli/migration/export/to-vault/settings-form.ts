@@ -32,11 +32,16 @@ export async function readSettings(
   if (response === undefined || isPlaceholder(mount, response)) return undefined;
   const { without = [], written = (same: Payload) => same } = collection;
   const data = written(response);
-  const isRepeated = (field: string) =>
+  const cidrs = data['token_bound_cidrs'];
+  const isBound = Array.isArray(cidrs) && cidrs.length > 0;
+  const isRedundant = (field: string) =>
     `token_${field}` in data ||
     field === 'verify_connection' ||
+    (field === 'bind_login_to_token_cidrs' && !isBound) ||
     (field === 'kubernetes_role_ref_type' && data[field] === data['kubernetes_role_type']);
-  const fields = Object.entries(data).filter(([one]) => !without.includes(one) && !isRepeated(one));
+  const fields = Object.entries(data).filter(
+    ([one]) => !without.includes(one) && !isRedundant(one),
+  );
   const id = kindOf(mount) === 'auth/approle' ? await vault.read(`${path}/role-id`) : undefined;
   return { response, settings: { ...Object.fromEntries(fields), ...id } };
 }
