@@ -78,6 +78,8 @@ async function buildIn(folder: string, commit: string, hasTypes: boolean): Promi
   await run('scripts/generate-wire.mjs');
   if (existsSync(join(folder, 'scripts/build.mjs'))) {
     if (!hasTypes) await replaceIn(join(folder, 'scripts/build.mjs'), '  declareTypes();', '');
+    // It would leave out this checkout's native code after any change of its sources.
+    await replaceIn(join(folder, 'scripts/build.mjs'), 'isCurrent(join(project, file))', 'true');
     await run('scripts/build.mjs');
     return;
   }
