@@ -119,8 +119,9 @@ test.each([['version'], ['--help'], ['server', '--help'], ['server', '-c', 'chao
     const words = args.filter((arg) => arg !== undefined);
     execFileSync(process.execPath, [join(release, 'cli/main.js'), ...words], { env });
     // The queries that commands share with `doctor` import only `lib/`.
+    // `@exodus/bytes` contributes the function that reads a byte order mark.
     const folders = ['api/doctor/queries', 'cli', 'lib'];
-    expect(loadedIn(folder)).toEqual({ packages: ['commander'], folders });
+    expect(loadedIn(folder)).toEqual({ packages: ['@exodus/bytes', 'commander'], folders });
   },
   START_MS,
 );
