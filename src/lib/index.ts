@@ -105,12 +105,21 @@ export {
   grpcMessageLength,
   isOneGrpcFrame,
 } from './network/grpc-frame.ts';
+export { asciiHost, canonicalHost, readEmail, readHostName, readUri } from './network/host-name.ts';
+export {
+  addressText,
+  canonicalAddress,
+  readAddress,
+  withBrackets,
+  withoutBrackets,
+} from './network/ip-address.ts';
 export {
   addressOfPeer,
   isNetwork,
   Networks,
   type OwnIdentity,
   type Reach,
+  readNetwork,
 } from './network/networks.ts';
 export { type OnBack, ReachabilityProbes } from './network/reachability-probes.ts';
 export { readBody, responseBytes, responseText } from './network/read-body.ts';

@@ -1,25 +1,59 @@
 import { BlockList, isIP, type LookupFunction } from 'node:net';
+import { unmapped, withoutBrackets } from './ip-address.ts';
 
-/** Addresses and networks as people write them: "10.0.0.0/8", "192.0.2.7", "2001:db8::/32". */
+/** A network as people write it: "10.0.0.0/8", "2001:db8::/32", or a single address. */
+export interface Network {
+  /** As it is written, so it may have bits behind the prefix. */
+  readonly address: string;
+  readonly family: 'ipv4' | 'ipv6';
+  /** The length of the prefix. */
+  readonly bits: number;
+  /** The number of bits behind the prefix. Unlike `bits`, it compares the sizes of IPv4 and IPv6 networks. */
+  readonly hostBits: number;
+}
+
+/** Undefined if the text is no network. */
+export function readNetwork(text: string): Network | undefined {
+  const [, address = '', prefix] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
+  const version = isIP(address);
+  const bitsMax = version === 4 ? 32 : 128;
+  const bits = prefix === undefined ? bitsMax : Number(prefix);
+  if (version === 0 || bits > bitsMax) return undefined;
+  return { address, family: version === 4 ? 'ipv4' : 'ipv6', bits, hostBits: bitsMax - bits };
+}
+
+export function isNetwork(text: string): boolean {
+  return readNetwork(text) !== undefined;
+}
+
+/** A set of networks. */
 export class Networks {
   readonly #list = new BlockList();
+  readonly #networks: readonly string[];
 
   /** @throws RangeError that names the first invalid entry. */
   constructor(networks: readonly string[]) {
-    for (const network of networks) {
-      if (!isNetwork(network))
-        throw new RangeError(`${JSON.stringify(network)} is not a network: write 10.0.0.0/8`);
-      const [address = '', prefix] = network.split('/');
-      const isOld = isIP(address) === 4;
-      const bits = prefix === undefined ? (isOld ? 32 : 128) : Number(prefix);
-      this.#list.addSubnet(address, bits, isOld ? 'ipv4' : 'ipv6');
+    this.#networks = networks;
+    for (const text of networks) {
+      const network = readNetwork(text);
+      if (network === undefined)
+        throw new RangeError(`${JSON.stringify(text)} is not a network: write 10.0.0.0/8`);
+      this.#list.addSubnet(network.address, network.bits, network.family);
     }
   }
 
   has(address: string): boolean {
-    const plain = plainAddress(address);
+    const plain = unmapped(address);
     const family = isIP(plain);
     return family !== 0 && this.#list.check(plain, family === 4 ? 'ipv4' : 'ipv6');
+  }
+
+  /** Whether one of the networks contains a whole other one. */
+  covers(text: string): boolean {
+    const inner = readNetwork(text);
+    if (inner === undefined) return false;
+    const isWider = (outer: string) => (readNetwork(outer)?.hostBits ?? 0) >= inner.hostBits;
+    return new Networks(this.#networks.filter(isWider)).has(inner.address);
   }
 }
 
@@ -48,18 +82,7 @@ export interface Reach {
   requireIdentity(identity: OwnIdentity): void;
 }
 
-export function isNetwork(text: string): boolean {
-  const [address = '', prefix = '0', ...more] = text.split('/');
-  const bitsMax = { 0: -1, 4: 32, 6: 128 }[isIP(address)] ?? -1;
-  return more.length === 0 && /^\d{1,3}$/.test(prefix) && Number(prefix) <= bitsMax;
-}
-
 /** The address of a peer with its port, with or without brackets. */
 export function addressOfPeer(peer: string): string {
-  return plainAddress(peer.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1'));
-}
-
-/** An IPv4 address in its usual form, even if the system reports it as IPv6 (RFC 4291 2.5.5.2). */
-function plainAddress(address: string): string {
-  return address.replace(/^::ffff:(?=\d+\.)/i, '');
+  return unmapped(withoutBrackets(peer.replace(/:\d+$/, '')));
 }
