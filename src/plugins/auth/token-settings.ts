@@ -44,7 +44,7 @@ export const readableTokenSettings = {
   },
   tokenPeriodMs: {
     type: 'uint64',
-    about: 'Period by which each renewal extends the token, without a maximum; 0: not periodic',
+    about: 'TTL that each renewal grants, for ever, but at most the maximum TTL; 0: not periodic',
   },
   tokenNumUses: { type: 'uint32', about: 'Number of uses of a token; 0: unlimited' },
   tokenBoundCidrs: {

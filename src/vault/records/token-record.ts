@@ -24,7 +24,7 @@ export interface TokenRecord {
   readonly explicitMaxTtlMs: number;
   readonly periodMs: number;
   readonly renewable: boolean;
-  /** Limit on the lifetime with all renewals, unless the token has a period; absent: the default. */
+  /** Limit on the lifetime with all renewals, or on each period of a periodic token; absent: the default. */
   readonly maxTtlMs?: number;
   /** The networks from which the token may be used. */
   readonly boundCidrs?: readonly string[];

@@ -34,10 +34,12 @@ export function withCurrentLimits(
 export function limitOfMount(record: TokenRecord, { maxMs }: LifeTimes): number {
   if (maxMs !== TOKEN_TTL_MAX_MS) return maxMs;
   const isAtMax = record.expiresAtMs - record.createdAtMs === record.maxTtlMs;
-  return isAtMax ? 0 : Math.max(maxMs, record.creationTtlMs);
+  return isAtMax && record.periodMs === 0 ? 0 : Math.max(maxMs, record.creationTtlMs);
 }
 
+/** A raised maximum counts only for a periodic token, because any other must end when its first maximum said. */
 function withMaxTtl(record: TokenRecord, maxTtlMs = 0): TokenRecord {
+  if (record.periodMs > 0) return { ...record, maxTtlMs: maxTtlMs || TOKEN_TTL_MAX_MS };
   const isLower = maxTtlMs > 0 && maxTtlMs < (record.maxTtlMs ?? TOKEN_TTL_MAX_MS);
   return isLower ? { ...record, maxTtlMs } : record;
 }
@@ -52,9 +54,8 @@ function withGrant(record: TokenRecord, grant: CurrentGrant): TokenRecord {
   if (boundCidrs === undefined)
     throw notRenewable('its role no longer allows any of its networks; log in again');
   return {
-    ...withMaxTtl(record, grant.maxTtlMs),
+    ...withMaxTtl({ ...record, periodMs: grant.periodMs ?? record.periodMs }, grant.maxTtlMs),
     explicitMaxTtlMs: lesser(record.explicitMaxTtlMs, grant.explicitMaxTtlMs ?? 0),
-    periodMs: grant.periodMs ?? record.periodMs,
     usesLeft: lesser(record.usesLeft, grant.numUses ?? 0),
     ...(boundCidrs.length === 0 ? {} : { boundCidrs }),
     ...(grant.nextSubject === undefined ? {} : { subject: grant.nextSubject }),

@@ -1,8 +1,9 @@
 import type { Ending } from '../plugin/hooks/inventoried.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
-import { TOKEN_TTL_MAX_MS, type TokenRecord } from '../records/token-record.ts';
+import type { TokenRecord } from '../records/token-record.ts';
 import type { StorageView } from '../storage/storage.ts';
+import { latestExpiryOf } from './new-token.ts';
 
 /** The path that creates tokens directly. People who log in get a new token by themselves. */
 const BY_HAND = ['auth', 'token'];
@@ -23,7 +24,7 @@ export async function* endingTokens(
     const record = decodeRecord<TokenRecord>(bytes);
     const { createdAtMs, expiresAtMs, displayName, accessor, revoked } = record;
     const isDue = expiresAtMs > nowMs && expiresAtMs <= untilMs && revoked === undefined;
-    if (!isDue || canLiveOn(record)) continue;
+    if (!isDue || expiresAtMs + SLACK_MS < latestExpiryOf(record)) continue;
     yield {
       kind: 'token',
       path: 'auth/token/accessors',
@@ -34,11 +35,4 @@ export async function* endingTokens(
       endsAtMs: expiresAtMs,
     };
   }
-}
-
-function canLiveOn(record: TokenRecord): boolean {
-  const { renewable, periodMs, explicitMaxTtlMs, createdAtMs, expiresAtMs } = record;
-  if (!renewable) return false;
-  const maxMs = explicitMaxTtlMs || (periodMs > 0 ? Infinity : record.maxTtlMs || TOKEN_TTL_MAX_MS);
-  return expiresAtMs + SLACK_MS < createdAtMs + maxMs;
 }

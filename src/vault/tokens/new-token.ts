@@ -253,12 +253,9 @@ export function ttlOf(
     return 0;
   }
   const wanted = request.periodMs || request.ttlMs || defaultMs;
-  const bound = Math.min(
-    request.periodMs > 0 ? Number.MAX_SAFE_INTEGER : maxMs,
-    request.explicitMaxTtlMs || Number.MAX_SAFE_INTEGER,
-  );
+  const bound = lesser(maxMs, request.explicitMaxTtlMs);
   if (wanted <= bound) return wanted;
-  if (request.ttlMs > 0) warnings.push(cutWarning(wanted, bound));
+  if (request.periodMs + request.ttlMs > 0) warnings.push(cutWarning(wanted, bound));
   return bound;
 }
 
@@ -285,7 +282,9 @@ export function renewedUntil(record: TokenRecord, incrementMs: number, nowMs: nu
   if (!record.renewable || record.expiresAtMs === 0) {
     throw new StrongroomError('token.not-renewable', 'Cannot renew the token: it is not renewable');
   }
-  const wanted = record.periodMs || incrementMs || record.creationTtlMs;
+  // The maximum TTL doesn't end a periodic token, but limits each of its periods.
+  const periodMs = Math.min(record.periodMs, record.maxTtlMs ?? TOKEN_TTL_MAX_MS);
+  const wanted = periodMs || incrementMs || record.creationTtlMs;
   const until = Math.min(nowMs + wanted, latestExpiryOf(record));
   if (until > nowMs) return until;
   throw new StrongroomError(

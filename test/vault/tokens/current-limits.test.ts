@@ -29,14 +29,27 @@ describe.each([
     [{}, { token_explicit_max_ttl: 300 }],
     [{ token_period: 900 }, { token_period: 300 }],
     [{ token_period: 900 }, { token_period: 0, token_max_ttl: 300 }],
+    [{ token_period: 900 }, { token_max_ttl: 300 }],
+    [{ token_period: 900, token_max_ttl: 100 }, { token_max_ttl: 300 }],
+    [{}, { token_period: 900, token_max_ttl: 300 }],
   ])('follows a change from %j to %j', async (before, after) => {
     const token = await login(before);
     await change(after);
     expect((await renew(token)).auth.lease_duration).toBe(300);
   });
 
-  it('follows the maximum of the mount', async () => {
-    const token = await login();
+  it('grants a period of at most the maximum TTL, as the login does, but for ever', async () => {
+    const token = await login({ token_period: '24h', token_max_ttl: 600 });
+    expect((await post('auth/token/lookup', { token })).data.ttl).toBe(600);
+    for (let round = 0; round < 3; round++) {
+      http.vault.clock.nowMs += 500_000;
+      const { auth, warnings } = await renew(token, '');
+      expect([auth.lease_duration, warnings.length]).toEqual([600, 1]);
+    }
+  });
+
+  it.each([{}, { token_period: 900 }])('follows the maximum of the mount with %j', async (role) => {
+    const token = await login(role);
     await post(`sys/auth/${type}/tune`, { max_lease_ttl: 300 });
     expect((await renew(token)).auth.lease_duration).toBe(300);
   });

@@ -48,10 +48,12 @@ describe('a token', () => {
     expect(await isAlive(token)).toBe(false);
   });
 
-  it('lives no longer than 768 hours unless it is periodic, and a warning says so', async () => {
-    const answer = await v.call('token.create', { policies: ['default'], ttlMs: 1000 * HOUR });
+  it.each(['ttlMs', 'periodMs'])('gets at most 768 hours for %s, with a warning', async (field) => {
+    const answer = await v.call('token.create', { policies: ['default'], [field]: 1000 * HOUR });
     expect(answer.ttlMs).toBe(768 * HOUR);
     expect(answer.warnings).toHaveLength(1);
+    const renewed = await v.call('token.renew', { token: answer.token });
+    expect(renewed.ttlMs).toBe(768 * HOUR);
   });
 
   it('has no period or maximum that ends beyond what a date can show', async () => {

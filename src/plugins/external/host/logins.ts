@@ -3,7 +3,6 @@ import {
   areLoginsClosed,
   checkNetworks,
   type IssuedToken,
-  lifeTimes,
   type MountRef,
   type ProofContext,
   pluginError,
@@ -87,7 +86,7 @@ export class Logins {
     const alias = aliasOf(login);
     const { internalJson, metadata } = response.login;
     const nextSubject = subjectOf(path, { ...login, internalJson, metadata });
-    const grant = { policies, nextSubject, ...lifeOf(c.mount, response.login) };
+    const grant = { policies, nextSubject, ...lifeOf(response.login) };
     return alias === undefined || groups.length === 0 ? grant : { ...grant, alias, groups };
   }
 
@@ -130,7 +129,7 @@ function grantOf(mount: MountRef, path: string, login: Login): TokenGrant {
   const name = mount.path.slice('auth/'.length).replaceAll('/', '-');
   return {
     policies,
-    ...lifeOf(mount, login),
+    ...lifeOf(login),
     numUses: login.uses,
     boundCidrs: checkNetworks(login.networks),
     noDefaultPolicy: login.noDefaultPolicy,
@@ -170,12 +169,11 @@ function groupsOf({ groups }: Login): readonly string[] {
   return groups.map(({ name }) => name).filter((name) => name !== '');
 }
 
-function lifeOf(mount: MountRef, login: Login) {
+function lifeOf(login: Login) {
   return {
     ttlMs: msOf(login.lifetime?.ttl),
     maxTtlMs: msOf(login.lifetime?.maxTtl),
     explicitMaxTtlMs: msOf(login.explicitMaxTtl),
-    // The core limits all other lifetimes to the mount's maximum.
-    periodMs: Math.min(msOf(login.period), lifeTimes(mount.tuning ?? {}).maxMs),
+    periodMs: msOf(login.period),
   };
 }

@@ -44,7 +44,8 @@ export function renewOperations(deps: TokenDeps): readonly Operation[] {
       entityId === undefined ? undefined : activePerson(storage, location.namespace, entityId);
     const endsAtMs = deps.authenticator.endOf(renewed);
     const grantedMs = renewed.expiresAtMs - nowMs;
-    const cut = incrementMs > grantedMs ? [cutWarning(incrementMs, grantedMs)] : [];
+    const requestedMs = incrementMs || record.periodMs;
+    const cut = requestedMs > grantedMs ? [cutWarning(requestedMs, grantedMs)] : [];
     const early = incrementMs > 0 ? endOfParent(renewed, endsAtMs, nowMs) : [];
     return {
       ...describedToken(renewed, endsAtMs, nowMs, identity),
