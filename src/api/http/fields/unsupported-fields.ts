@@ -191,6 +191,11 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     names: 'hybrid_key_type_ec hybrid_key_type_pqc parameter_set',
     why: 'there are no hybrid keys, and the type names the parameter set, such as mldsa-65',
   },
+  {
+    at: /^transit\/keys\/.*\/(?:import|config)/,
+    names: 'convergent_encryption',
+    why: 'a key is convergent only if it is created so, or restored from the backup of such a key',
+  },
   { at: /^transit\/keys/, names: 'key_usages', why: 'limit the uses of a key with policies' },
   {
     at: /^transit\/(?:sign|verify)/,

@@ -6,7 +6,7 @@ import { keys } from './operations/keys.ts';
 /** Keys of another vault, in the form of its backups. */
 export const keyImporter: Importer<{ readonly backup: string; readonly isDeleted: boolean }> = {
   async put(c, name, { backup, isDeleted }) {
-    const { key, versions } = await keyOfBackup(backup);
+    const { key, versions } = await keyOfBackup(backup, { isOfSnapshot: true });
     const first = key.latest - versions.length + 1;
     remove(c, name);
     for (const [at, version] of versions.entries())

@@ -134,6 +134,7 @@ describe('importing', () => {
       [{ public_key: 'PUBLIC KEY', type: 'ed25519' }, 'not a key in DER'],
       [{}, 'either "ciphertext" or "public_key"'],
       [{ ciphertext: wrapped(randomBytes(32)), auto_rotate_period: '2h' }, 'cannot rotate'],
+      [{ derived: true, convergent_encryption: true }, 'convergent only if it is created so'],
     ] as const)
       expect(await t.refusal('POST keys/wrong/import', body)).toMatch(new RegExp(`^400 .*${why}`));
     expect(await t.refusal('GET keys/wrong')).toMatch(/^404/);
@@ -178,6 +179,29 @@ describe('backups', () => {
       expect(await t.tell(`POST verify/again-${type}`, claim)).toEqual({ valid: true });
     },
   );
+
+  it("of Vault's convergent key encrypt with associated data only after a rotation", async () => {
+    const sent = { plaintext, context: base64('somebody'), associated_data: base64('row 1') };
+    await t.tell('POST keys/own', { derived: true, convergent_encryption: true, ...open });
+    const { ciphertext } = await t.tell('POST encrypt/own', sent);
+    const { backup } = await t.tell('GET backup/own');
+    await t.tell('POST restore/own-copy', { backup });
+    expect(await t.tell('POST encrypt/own-copy', sent)).toMatchObject({ ciphertext });
+
+    const ofVault = JSON.parse(atob(backup));
+    ofVault.policy.storage_prefix = '';
+    await t.tell('POST restore/moved', { backup: base64(JSON.stringify(ofVault)) });
+    await t.tell('POST restore/moved-on', { backup: (await t.tell('GET backup/moved')).backup });
+    for (const name of ['moved', 'moved-on']) {
+      expect(await t.refusal(`POST encrypt/${name}`, sent)).toMatch(/^400 .*rotate the key/);
+      await t.tell(`POST encrypt/${name}`, { ...sent, associated_data: '' });
+      await t.tell(`POST keys/${name}/rotate`);
+      const { plaintext: _, ...row } = { ...sent, ciphertext };
+      expect(await t.tell(`POST rewrap/${name}`, row)).toEqual(
+        await t.tell(`POST encrypt/${name}`, sent),
+      );
+    }
+  });
 
   it('are created only if that is allowed, and are not restored under a name in use', async () => {
     await t.tell('POST keys/closed', {});

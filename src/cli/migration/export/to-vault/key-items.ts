@@ -36,6 +36,11 @@ export async function transitKey(plan: Plan, at: string, name: string): Promise<
       const own = text(required(await source.transitKey(at, name, key))['backup']);
       const backup = product === 'vault' && type === 'hmac' ? renumbered(own) : own;
       await target.write(`${at}/restore/${name}`, { backup, force: !isNew });
+      if (key['convergent_encryption'] === true && product !== 'strongroom')
+        source.remark(
+          path,
+          'with associated data, the target makes other ciphertexts and reuses nonces: a search by ciphertext would miss the stored rows',
+        );
     },
   };
 }

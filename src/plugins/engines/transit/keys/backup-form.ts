@@ -89,6 +89,8 @@ const storedVersion = z.object({
   rsa_public_key: rsaNumbers,
   public_key: text,
   convergent_version: whole,
+  /** Our own field for `isOfVault`. */
+  of_vault: flag,
   /** The certificates of a key's version, each as DER in base64. */
   certificate_chain: withDefault(z.array(z.base64()).max(CERTIFICATES_MAX), []),
 });
@@ -118,6 +120,8 @@ export const backupForm = z.object({
     AllowImportedKeyRotation: flag,
     /** Our own field, so that a restore doesn't enable PKCS #1 v1.5 for an RSA key. Other vaults ignore it. */
     oaep_only: flag,
+    /** Vault and OpenBao always write this field, and we never do. */
+    storage_prefix: z.string().optional(),
     backup_info: withDefault(z.object({ time: z.string(), version: versionNumber }), undefined),
   }),
   archived_keys: withDefault(z.object({ keys: withDefault(z.array(storedVersion), []) }), {

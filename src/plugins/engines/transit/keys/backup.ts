@@ -67,6 +67,7 @@ function storedVersion(key: KeyRecord, version: VersionRecord): object {
     creation_time: Math.floor(version.atMs / 1000),
     hmac_key: version.hmacKey ?? version.key ?? '',
     ...(key.isConvergent === true ? { convergent_version: CONVERGENT } : {}),
+    ...(version.isOfVault && { of_vault: true }),
     ...(version.certificates === undefined
       ? {}
       : {

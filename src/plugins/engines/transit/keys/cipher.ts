@@ -1,5 +1,6 @@
 import { createCipheriv, createDecipheriv, createHmac, type KeyObject } from 'node:crypto';
 import type { Random } from '../../../../lib/index.ts';
+import { invalid } from './faults.ts';
 import type { CipherTraits } from './key-type.ts';
 
 export const TAG_BYTES = 16;
@@ -9,8 +10,8 @@ export interface CipherKey {
   readonly traits: CipherTraits;
   /** The key's material. A KeyObject is faster, because Node would create one from bytes for each message. */
   readonly key: KeyObject | Buffer;
-  /** Keys for the nonces of convergent encryption. */
-  readonly nonceKeys?: { readonly plain: Buffer; readonly withData: Buffer };
+  /** Keys for the nonces of convergent encryption. A version from Vault has none for associated data. */
+  readonly nonceKeys?: { readonly plain: Buffer; readonly withData: Buffer | undefined };
 }
 
 /** Encrypts a message, and returns nonce, ciphertext and tag in Vault's order. */
@@ -62,7 +63,9 @@ const TAG = { authTagLength: TAG_BYTES };
 /**
  * Derives the nonce from the plaintext, as Vault does, so that equal messages have equal ciphertexts. Messages with
  * associated data use another nonce key, because reusing a nonce with different data would reveal the authentication
- * key.
+ * key. Vault does reuse it. So a version that Vault has had refuses associated data, because a search for our
+ * ciphertext would miss the rows with Vault's.
+ * @throws StrongroomError `request.invalid`
  */
 function convergentNonce(
   { plain, withData }: NonNullable<CipherKey['nonceKeys']>,
@@ -70,6 +73,10 @@ function convergentNonce(
   associatedData: Uint8Array,
 ): Buffer {
   if (associatedData.length === 0) return createHmac('sha256', plain).update(plaintext).digest();
+  if (withData === undefined)
+    throw invalid(
+      'this version of the convergent key comes from Vault or OpenBao, whose ciphertexts with associated data reuse nonces, and a safe one would not equal them: rotate the key, and rewrap the stored ciphertexts',
+    );
   const length = Buffer.alloc(8);
   length.writeBigUInt64BE(BigInt(associatedData.length));
   const hmac = createHmac('sha256', withData).update(length).update(associatedData);

@@ -71,6 +71,8 @@ export interface VersionRecord {
   readonly managedKey?: string;
   /** The certificate of a key pair and its chain, in PEM. */
   readonly certificates?: string;
+  /** Whether Vault or OpenBao has had this version of a convergent key. See `convergentNonce`. */
+  readonly isOfVault?: true;
   /** Number of samples of its encryptions, see `EncryptionSampling`. */
   readonly samples?: number;
   /** Other versions that had this number in another state. They only decrypt and verify. Since data format 6. */

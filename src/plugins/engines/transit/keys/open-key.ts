@@ -141,7 +141,7 @@ export class OpenVersion {
     const bytes = derivedKey(this.#bytes(), context, isConvergent ? keyBytes + 64 : keyBytes);
     const key = secretKey(bytes.subarray(0, keyBytes));
     const plain = bytes.subarray(keyBytes, keyBytes + 32);
-    const withData = bytes.subarray(keyBytes + 32);
+    const withData = this.#record.isOfVault ? undefined : bytes.subarray(keyBytes + 32);
     const cipherKey = isConvergent
       ? { traits, key, nonceKeys: { plain, withData } }
       : { traits, key };

@@ -20,8 +20,12 @@ import { isRsa, type KeyType, pairTypeOf } from './key-type.ts';
 import { newKeyRecord, requireLength } from './new-key-record.ts';
 
 /** Parses and checks a backup. @throws StrongroomError `request.invalid` if the key would not work. */
-export async function keyOfBackup(backup: string): Promise<WholeKey & { readonly name: string }> {
+export async function keyOfBackup(
+  backup: string,
+  { isOfSnapshot = false } = {},
+): Promise<WholeKey & { readonly name: string }> {
   const { policy, archived_keys: archived } = parsed(backup);
+  const isForeign = isOfSnapshot || policy.storage_prefix !== undefined;
   const type = typeOf(policy);
   if (isMlDsa(type)) requireMlDsa();
   const { latest_version: latest, min_available_version: minAvailable } = policy;
@@ -34,7 +38,8 @@ export async function keyOfBackup(backup: string): Promise<WholeKey & { readonly
     const convergent = version.convergent_version || policy.convergent_version;
     if (policy.convergent_encryption && convergent !== CONVERGENT)
       throw unusable('its convergent encryption is an obsolete version, which is not safe');
-    versions.push(versionOf(type, version));
+    const isOfVault = policy.convergent_encryption && (isForeign || version.of_vault);
+    versions.push({ ...versionOf(type, version), ...(isOfVault && { isOfVault }) });
     if (versions.length % atOnce(type) === 0) await nextTurn();
   }
   const last = versions.at(-1);
