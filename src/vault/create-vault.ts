@@ -35,6 +35,7 @@ import {
   readingContext,
   requestOnBehalf,
 } from './request/authorisation/requests-on-behalf.ts';
+import { RevokedCertificates } from './request/logins/revoked-certificates.ts';
 import { mountOf } from './request/lookups.ts';
 import { Requests } from './request/requests.ts';
 import { FreshnessRules } from './request/routing/freshness-rules.ts';
@@ -111,6 +112,7 @@ function createState(options: VaultOptions, late: LateParts) {
     acls: new AclSource(records, mountsForPolicies({ namespaces, mounts })),
     identities: new IdentitySource(records),
     freshness: new FreshnessRules(base),
+    revoked: new RevokedCertificates({ storage, records, engines }),
   };
 }
 

@@ -166,6 +166,7 @@ export type {
   SecretContext,
   SecretPlan,
 } from './plugin/hooks/restored-secrets.ts';
+export type { Revocations } from './plugin/hooks/revocations.ts';
 export type { Synced } from './plugin/hooks/synced.ts';
 export { authResponse } from './plugin/logins/auth-response.ts';
 export type { FactorContext, IssuedToken, ProofContext } from './plugin/logins/proof.ts';

@@ -18,5 +18,5 @@ export type { HashName, PrivateKey, SignatureForm } from './private-key.ts';
 export { publicHalfOf } from './public-half.ts';
 export { digestInfo } from './rsa-digest.ts';
 export { decryptSecretKey } from './rsa-secret-key.ts';
-export { softwareKey } from './software-key.ts';
+export { isKeyPair, softwareKey } from './software-key.ts';
 export { verifySignature } from './verify-signature.ts';

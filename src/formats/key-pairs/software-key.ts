@@ -1,4 +1,11 @@
-import { constants, createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto';
+import {
+  constants,
+  createPrivateKey,
+  createPublicKey,
+  type KeyObject,
+  sign,
+  verify,
+} from 'node:crypto';
 import { promisify } from 'node:util';
 import { invariant } from '../../lib/index.ts';
 import { signEcdsaDigest } from './ecdsa-digest.ts';
@@ -15,6 +22,31 @@ const signApart = promisify(sign);
 /** A private key in the node's memory. @param pkcs8 in DER, of a `KeyPairType`. */
 export function softwareKey(pkcs8: Uint8Array): PrivateKey {
   return openOnce(pkcs8, open);
+}
+
+/**
+ * Whether a private key belongs to the public key that its encoding states. OpenSSL does not check that, so anybody can
+ * write a "private key" for another's certificate.
+ */
+export function isKeyPair(privateKey: KeyObject): boolean {
+  if (privateKey.asymmetricKeyType === 'rsa') {
+    // A signature with forged numbers could take minutes.
+    const { n, p } = privateKey.export({ format: 'jwk' });
+    const modulus = numberIn(n);
+    const factor = numberIn(p);
+    return factor > 1n && factor < modulus && modulus % factor === 0n;
+  }
+  const hash = privateKey.asymmetricKeyType === 'ec' ? 'sha256' : null;
+  const message = new Uint8Array(1);
+  try {
+    return verify(hash, message, createPublicKey(privateKey), sign(hash, message, privateKey));
+  } catch {
+    return false;
+  }
+}
+
+function numberIn(base64url = ''): bigint {
+  return BigInt(`0x0${Buffer.from(base64url, 'base64url').toString('hex')}`);
 }
 
 function open(pkcs8: Uint8Array): PrivateKey {

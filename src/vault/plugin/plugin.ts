@@ -14,6 +14,7 @@ import type { Outlets } from './hooks/outlet.ts';
 import type { PendingChange, PendingRequest } from './hooks/pending-change.ts';
 import type { Recognised } from './hooks/recognised.ts';
 import type { RestoredSecrets } from './hooks/restored-secrets.ts';
+import type { Revocations } from './hooks/revocations.ts';
 import type { Searching } from './hooks/searching.ts';
 import type { Synced } from './hooks/synced.ts';
 import type { ReadContext } from './operations/contexts.ts';
@@ -189,11 +190,8 @@ export interface Plugin {
   readonly keys?: DeclaredKeys;
   /** Says which of the engine's values still work. A leak is over when the leaked value isn't among them. */
   readonly inForce?: InForce;
-  /** Whether a mount has revoked one of these certificates (DER), so that no login accepts it. */
-  hasRevoked?(
-    at: { readonly storage: StorageView; readonly mount: MountRef },
-    certificates: readonly Uint8Array[],
-  ): Promise<boolean>;
+  /** Which certificates the engine has revoked, so that no login accepts them. */
+  readonly revocations?: Revocations;
   /** The engine's values that can be recognised when they leak. */
   readonly recognised?: Recognised;
   readonly restoredSecrets?: RestoredSecrets;

@@ -18,6 +18,7 @@ import type { StorageAccess } from '../storage/storage-access.ts';
 import type { Tenants } from '../tenants/tenants.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
 import type { Auditor } from './audit-records/auditor.ts';
+import type { RevokedCertificates } from './logins/revoked-certificates.ts';
 import type { FreshnessRules } from './routing/freshness-rules.ts';
 
 export interface RequestDeps extends RecordsDeliveries {
@@ -38,6 +39,7 @@ export interface RequestDeps extends RecordsDeliveries {
   readonly auditor: Auditor;
   readonly consents: Consents;
   readonly refusals: Refusals;
+  readonly revoked: RevokedCertificates;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

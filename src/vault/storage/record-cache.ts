@@ -6,7 +6,7 @@ import {
   oldestKeys,
   StrongroomError,
 } from '../../lib/index.ts';
-import type { Store } from '../../store/index.ts';
+import type { KeyRange, Store } from '../../store/index.ts';
 import { SYSTEM_MOUNT } from './system-record.ts';
 import { unlessUnreadable } from './unreadable.ts';
 
@@ -17,6 +17,8 @@ export const CACHE_ENTRIES_MAX = 100_000;
 const ENTRY_BYTES = 400;
 /** The memory of a store key in a set. */
 const KEY_BYTES = 150;
+
+type ChangeListener = (keys: readonly Uint8Array[], ranges: readonly KeyRange[]) => void;
 
 interface Entry {
   readonly bytes: number;
@@ -62,6 +64,7 @@ export class RecordCache implements BudgetedCache, Disposable {
   readonly #isOfMounts = new Uint8Array(256);
   /** By the number of a kind: how often the vault's own records have changed, cached or not. */
   readonly #changes = new Float64Array(256);
+  readonly #listeners: ChangeListener[] = [];
   readonly #unsubscribe: () => void;
   #barrier: Barrier | undefined;
   #bytes = 0;
@@ -82,6 +85,7 @@ export class RecordCache implements BudgetedCache, Disposable {
       // The keys in a deleted range aren't listed one by one.
       if (ranges.length > 0) this.clear();
       else this.#onApplied(keys);
+      for (const listener of this.#listeners) listener(keys, ranges);
     });
     memoryBudget.add('records', this);
   }
@@ -109,6 +113,11 @@ export class RecordCache implements BudgetedCache, Disposable {
   /** Increases when one of the vault's own records of this kind may have been written or deleted. */
   changesOf(kind: number): number {
     return this.#clears + (this.#changes[kind] ?? 0);
+  }
+
+  /** Reports the store's changes to an index that lives as long as this cache. */
+  onApplied(listener: ChangeListener): void {
+    this.#listeners.push(listener);
   }
 
   /** Reads a decoded record, from the cache if possible. @throws StrongroomError `seal.sealed` */

@@ -1,3 +1,10 @@
+import {
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  X509Certificate,
+} from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { Agent, request } from 'node:https';
@@ -363,6 +370,24 @@ it('a token from an outage ends with a new revocation list, but not with another
   expect(life).toEqual([true, true, false]);
 });
 
+/** A private key with the public key of a certificate, and the secret numbers of another key. */
+function forgedKey(certificate: string) {
+  const { publicKey } = new X509Certificate(certificate);
+  const other =
+    publicKey.asymmetricKeyType === 'ec'
+      ? generateKeyPairSync('ec', { namedCurve: 'P-256' })
+      : generateKeyPairSync('rsa', { modulusLength: 2048 });
+  const numbersOf = (key: KeyObject) => {
+    const { n = '', x = '', y = '' } = key.export({ format: 'jwk' });
+    return Buffer.concat([n, x, y].map((one) => Buffer.from(one, 'base64url')));
+  };
+  const der = other.privateKey.export({ type: 'pkcs8', format: 'der' });
+  numbersOf(publicKey).copy(der, der.indexOf(numbersOf(other.publicKey)));
+  const key = createPrivateKey({ key: der, type: 'pkcs8', format: 'der' });
+  expect(createPublicKey(key).equals(publicKey)).toBe(true);
+  return key.export({ type: 'pkcs8', format: 'pem' });
+}
+
 describe('a certificate of a PKI engine', () => {
   let own: TlsVault;
   const post = async (path: string, body: object = {}) =>
@@ -370,16 +395,16 @@ describe('a certificate of a PKI engine', () => {
   const enter = (shown: Pick<Issued, 'certificate' | 'privateKey'>, namespace = '') =>
     own.ask(`POST ${namespace}auth/cert/login`, {}, { token: '', shown });
   /** Mounts a CA that the logins of a namespace trust, and returns a function that issues its certificates. */
-  const trust = async (mount: string, namespace = '') => {
-    await post(`sys/mounts/${mount}`, { type: 'pki' });
-    const { certificate } = await post(`${mount}/root/generate/internal`, {
+  const trust = async (mount: string, namespace = '', home = '', keyType = 'ec') => {
+    await post(`${home}sys/mounts/${mount}`, { type: 'pki' });
+    const { certificate } = await post(`${home}${mount}/root/generate/internal`, {
       common_name: mount,
-      key_type: 'ec',
+      key_type: keyType,
     });
-    await post(`${mount}/roles/any`, { allow_any_name: true, key_type: 'ec', ttl: '1h' });
+    await post(`${home}${mount}/roles/any`, { allow_any_name: true, key_type: keyType, ttl: '1h' });
     await post(`${namespace}auth/cert/certs/${mount}`, { certificate });
     return async () => {
-      const leaf = await post(`${mount}/issue/any`, { common_name: 'web' });
+      const leaf = await post(`${home}${mount}/issue/any`, { common_name: 'web' });
       return { ...leaf, privateKey: leaf.private_key };
     };
   };
@@ -412,6 +437,49 @@ describe('a certificate of a PKI engine', () => {
     await post('shared/issuer/default/revoke');
     expect((await enter(shown, 'team/')).status).toBe(400);
   });
+
+  it('is refused once the engine of another namespace has revoked it, also if that is newer than the first login', async () => {
+    for (const name of ['issuing', 'using']) await post(`sys/namespaces/${name}`);
+    await post('using/sys/auth/cert', { type: 'cert' });
+    for (const mount of ['first', 'second']) {
+      const shown = await (await trust(mount, 'using/', 'issuing/'))();
+      expect((await enter(shown, 'using/')).status).toBe(200);
+      await post(`issuing/${mount}/revoke`, { serial_number: shown.serial_number });
+      expect((await enter(shown, 'using/')).status).toBe(400);
+      await own.ask(`DELETE issuing/sys/mounts/${mount}`);
+      expect((await enter(shown, 'using/')).status).toBe(400);
+    }
+  });
+
+  it('is refused if it is trusted by itself, and the engine of a namespace below has revoked it', async () => {
+    await post('sys/namespaces/below');
+    const shown = await (await trust('pinning', '', 'below/'))();
+    await post('auth/cert/certs/pinning', { certificate: shown.certificate });
+    expect((await enter(shown)).status).toBe(200);
+    await post('below/pinning/revoke', { serial_number: shown.serial_number });
+    expect((await enter(shown)).status).toBe(400);
+  });
+
+  it.each(['ec', 'rsa'] as const)(
+    'cannot be revoked by a tenant who lacks the %s key of its CA',
+    async (type) => {
+      const shown = await (await trust(`victim-${type}`, '', '', type))();
+      const tenant = `tenant-${type}`;
+      await post(`sys/namespaces/${tenant}`);
+      await post(`${tenant}/sys/mounts/pki`, { type: 'pki' });
+      await post(`${tenant}/pki/issuers/import/cert`, { pem_bundle: shown.issuing_ca });
+      const forged = { pem_bundle: forgedKey(shown.issuing_ca) };
+      expect((await own.ask(`POST ${tenant}/pki/keys/import`, forged)).status).toBe(400);
+      await post(`${tenant}/pki/revoke`, { certificate: shown.certificate });
+      await post(`${tenant}/pki/issuer/default/revoke`);
+      const proof = {
+        serial_number: shown.serial_number,
+        private_key: forgedKey(shown.certificate),
+      };
+      expect((await own.ask(`POST victim-${type}/revoke-with-key`, proof)).status).toBe(400);
+      expect((await enter(shown)).status).toBe(200);
+    },
+  );
 
   it("does not take another CA's certificate with its serial number along", async () => {
     const { serial_number } = await (await trust('mine'))();

@@ -1,12 +1,34 @@
-import { type ReadCertificate, readCertificate } from '../../../formats/x509/index.ts';
-import { equalBytes, rethrowUnless } from '../../../lib/index.ts';
+import {
+  authorityKeyIdIn,
+  keyIdOf,
+  type ReadCertificate,
+  readCertificate,
+} from '../../../formats/x509/index.ts';
+import { equalBytes, hex, rethrowUnless } from '../../../lib/index.ts';
+import type { Revocations } from '../../../vault/index.ts';
 import { allIssuers, hasSigned } from './issuers.ts';
 import { type ListIn, readRecord } from './mount-records.ts';
+import { kinds } from './records.ts';
 import { revocationOf } from './revocations.ts';
 import { pathOfSerial } from './serial-number.ts';
 
+export const revocations: Revocations = {
+  hasRevoked,
+  kind: kinds.issuer,
+  // The id is computed, because a certificate can state any.
+  keyIdsIn: async (at) =>
+    (await allIssuers(at))
+      .filter(({ record }) => record.keyId !== undefined)
+      .map(({ certificate }) => hex(keyIdOf(certificate.publicKey))),
+  // The issuer of the last certificate is not in the chain, so only the id that it has written there can name it.
+  keyIdsOf: (chain) =>
+    chain
+      .map((der) => readCertificate(der))
+      .flatMap((one) => [hex(keyIdOf(one.publicKey)), authorityKeyIdIn(one.extensions) ?? '']),
+};
+
 /** Whether the mount has revoked one of some certificates, or one of them is a revoked issuer of the mount. */
-export async function hasRevoked(at: ListIn, chain: readonly Uint8Array[]): Promise<boolean> {
+async function hasRevoked(at: ListIn, chain: readonly Uint8Array[]): Promise<boolean> {
   const certificates = chain.map((der) => readCertificate(der));
   const listed = certificates.filter(({ serial }) => revocationOf(at, serial) !== undefined);
   const issuers = await allIssuers(at).catch((error: unknown) => {

@@ -6,7 +6,7 @@ import { CrlFiles } from './crl/crl-files.ts';
 import { makeDueCrl } from './crl/crl-job.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { errors } from './errors.ts';
-import { hasRevoked } from './has-revoked.ts';
+import { revocations } from './has-revoked.ts';
 import { importers } from './importers.ts';
 import {
   certificateInRestore,
@@ -83,7 +83,7 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
     about: 'Issues X.509 certificates from its own CAs.',
     forms: pkiForms,
     keys: declaredKeys,
-    hasRevoked,
+    revocations,
     errors,
     // The order matters: if an HTTP request matches several paths, the first one wins.
     actions: [

@@ -7,13 +7,11 @@ import {
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { VaultRequest } from '../../contract/vault.ts';
-import { mountsWithDeleted } from '../../mounts/mount-at.ts';
-import { namespacesAbove } from '../../namespaces/namespaces-within.ts';
 import type { MountView, ProofContext } from '../../plugin/logins/proof.ts';
-import type { Plugin } from '../../plugin/plugin.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import { type NamespaceRef, tenantOf } from '../../records/namespace-record.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
+import type { RevokedCertificates } from './revoked-certificates.ts';
 
 /** The time limit of a check, including the wait for its turn. */
 const PROOF_MS_MAX = 15_000;
@@ -43,19 +41,19 @@ class Outdated extends Error {}
 /** Runs login checks that query other servers, limited in time and number. */
 export class Proofs {
   readonly #storage: StorageAccess;
-  readonly #engines: readonly Plugin[];
+  readonly #revoked: RevokedCertificates;
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #limit: SharedLimit;
 
   constructor(deps: {
     readonly storage: StorageAccess;
-    readonly engines: readonly Plugin[];
+    readonly revoked: RevokedCertificates;
     readonly clock: Clock;
     readonly log: Logger;
   }) {
     this.#storage = deps.storage;
-    this.#engines = deps.engines;
+    this.#revoked = deps.revoked;
     this.#clock = deps.clock;
     this.#log = deps.log;
     this.#limit = new SharedLimit(deps.clock, tooMany);
@@ -103,7 +101,7 @@ export class Proofs {
           nowMs,
           remoteAddress: request.remoteAddress,
           clientCertificates: request.clientCertificates ?? [],
-          isRevoked: (certificates) => this.#isRevoked(namespace, certificates, stop.signal),
+          isRevoked: (certificates) => this.#revoked.includes(namespace, certificates, stop.signal),
           signal: stop.signal,
           log: this.#log,
         }),
@@ -118,20 +116,6 @@ export class Proofs {
       // Cancels requests that are still running.
       stop.abort();
     }
-  }
-
-  /** Other namespaces are not asked, so that no tenant can refuse or delay the logins of another. */
-  async #isRevoked(
-    namespace: NamespaceRef,
-    certificates: readonly Uint8Array[],
-    signal: AbortSignal,
-  ): Promise<boolean> {
-    using storage = this.#storage.authorising().view({ tenant: tenantOf(namespace), signal });
-    for (const uuid of [namespace.uuid, ...namespacesAbove(storage, namespace)])
-      for (const engine of this.#engines.filter((one) => one.hasRevoked !== undefined))
-        for await (const mount of mountsWithDeleted(storage, uuid, engine.type))
-          if (await engine.hasRevoked?.({ storage, mount }, certificates)) return true;
-    return false;
   }
 
   /**

@@ -1,4 +1,5 @@
-import { createPrivateKey, createPublicKey } from 'node:crypto';
+import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
+import { anyKeyPairTypeOf, isKeyPair } from '../../../../formats/key-pairs/index.ts';
 import { type ReadCertificate, readCertificate } from '../../../../formats/x509/index.ts';
 import { equalBytes } from '../../../../lib/index.ts';
 import {
@@ -170,10 +171,15 @@ const isSame = ({ certificate }: Issuer, read: ReadCertificate) =>
 function publicKeyOf(pem: string): Uint8Array {
   if (pem === '')
     throw refused('Send the private key of the certificate, to prove that you may revoke it');
+  let key: KeyObject;
   try {
-    return createPublicKey(createPrivateKey(pem)).export({ type: 'spki', format: 'der' });
+    key = createPrivateKey(pem);
   } catch {
     // The error has no cause, because parsers quote their input, which may contain a key.
     throw refused('Cannot read the private key: it is not in PEM, or is encrypted');
   }
+  const isUsable = key.asymmetricKeyType === 'rsa' || anyKeyPairTypeOf(key) !== undefined;
+  if (!isUsable || !isKeyPair(key))
+    throw refused('This private key does not match the certificate');
+  return createPublicKey(key).export({ type: 'spki', format: 'der' });
 }
