@@ -3,7 +3,8 @@ import { isInLoopbackNetwork } from '../loopback-only.ts';
 import { startDatabase } from './database.ts';
 import { isIncidental, reasonFor, statusLine } from './deliberate.ts';
 import { type Difference, differences } from './differences.ts';
-import { type Answer, Player, type Side } from './play.ts';
+import { Player, type Side } from './play.ts';
+import type { Answer } from './send-request.ts';
 import { requestText, type Step, type StepList } from './step.ts';
 
 interface Plan {

@@ -1,5 +1,5 @@
 import { differingPhrases } from './phrases.ts';
-import type { Answer } from './play.ts';
+import type { Answer } from './send-request.ts';
 
 export interface Difference {
   /** "status", "error text", "header cache-control", or the path of a field in the body. */

@@ -32,7 +32,7 @@ const compare = (...flags: readonly string[]) => {
 
 it.runIf(hasHashicorpVault)('every difference from both versions of Vault has a reason', () => {
   expect(
-    spawnSync(process.execPath, ['scripts/compare/main.ts'], { encoding: 'utf8' }),
+    spawnSync(process.execPath, ['scripts/compare/main.ts', '--handwritten'], { encoding: 'utf8' }),
   ).toMatchObject({
     stdout: expect.stringMatching(/^(?:Vault \S+ \d{4} requests, .*, 0 without a reason\n){2}$/),
     status: 0,

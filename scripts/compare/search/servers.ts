@@ -1,0 +1,61 @@
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { rootToken, startDevelopmentNode } from '../../../test/harness/development-node.ts';
+import { startHashicorpVault } from '../../../test/harness/servers/hashicorp-vault.ts';
+import { serverIdentity } from '../../../test/harness/servers/own-server.ts';
+import { Marks } from './audit-marks.ts';
+
+export interface Server extends AsyncDisposable {
+  readonly name: 'ours' | 'vault';
+  readonly address: string;
+  readonly token: string;
+  /** Only with TLS. */
+  readonly ca?: string;
+  readonly caFile?: string;
+  readonly marks: Marks;
+  auditFiles(): readonly string[];
+}
+
+/** Starts the built program as a development server. */
+export async function startOurs(hasTls = false): Promise<Server> {
+  await using stack = new AsyncDisposableStack();
+  const home = mkdtempSync(join(tmpdir(), 'strongroom-compare-'));
+  stack.defer(() => rmSync(home, { recursive: true, force: true }));
+  const noMetadata = { AWS_EC2_METADATA_DISABLED: 'true', METADATA_SERVER_DETECTION: 'none' };
+  const flags = hasTls ? ['--dev-tls', `--dev-tls-cert-dir=${home}`] : [];
+  const node = stack.use(await startDevelopmentNode(['dist/cli/main.js'], home, noMetadata, flags));
+  const caFile = join(home, 'vault-ca.pem');
+  const tls = hasTls && { caFile, ca: readFileSync(caFile, 'utf8') };
+  const running = stack.move();
+  return {
+    name: 'ours',
+    address: `${hasTls ? 'https' : 'http'}://${node.address}`,
+    token: rootToken,
+    ...tls,
+    marks: new Marks(),
+    auditFiles: () => globSync(join(home, '*', 'audit*.log*')),
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
+  };
+}
+
+/** Starts Vault in memory, with an audit file. */
+export async function startVault(hasTls = false): Promise<Server> {
+  await using stack = new AsyncDisposableStack();
+  const identity = hasTls ? await serverIdentity() : undefined;
+  const vault = stack.use(await startHashicorpVault(identity && { identity }));
+  const auditFile = join(vault.network.home, 'audit.log');
+  await vault.call('PUT', 'sys/audit/file', { type: 'file', options: { file_path: auditFile } });
+  const caFile = join(vault.network.home, 'ca.pem');
+  if (identity !== undefined) writeFileSync(caFile, identity.ca);
+  const running = stack.move();
+  return {
+    name: 'vault',
+    address: hasTls ? vault.tlsUrl : vault.url,
+    token: vault.token,
+    ...(identity && { caFile, ca: identity.ca }),
+    marks: new Marks(),
+    auditFiles: () => [auditFile],
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
+  };
+}
