@@ -14,6 +14,7 @@ const mayImport = {
   'outbound/azure': ['outbound/egress', 'outbound/reach', 'lib'],
   // Only for the command line and the agent, because the providers' libraries are large.
   'outbound/cloud-tools': [
+    'formats/claims',
     'outbound/reach',
     'outbound/aws',
     'outbound/azure',
@@ -23,6 +24,9 @@ const mayImport = {
   ],
   'formats/go-template': ['lib'],
   'formats/hcl': ['lib'],
+  'formats/claims': ['lib'],
+  'formats/ldap-names': [],
+  'formats/principals': [],
   // Not in lib/, which every command loads at its start.
   'formats/base32': [],
   'formats/leak-scanner': ['lib'],
@@ -64,6 +68,7 @@ const mayImport = {
   hsm: ['formats/key-pairs', 'lib', 'lib/telemetry'],
   barrier: ['lib'],
   'seal/kms': [
+    'formats/principals',
     'outbound/reach',
     'outbound/aws',
     'outbound/azure',
@@ -98,6 +103,7 @@ const mayImport = {
     'lib/telemetry',
   ],
   vault: [
+    'formats/claims',
     'formats/base32',
     'outbound/reach',
     'replication/regions',
@@ -113,6 +119,7 @@ const mayImport = {
   ],
   // Nothing in vault/ needs them: the core decides about requests in the same way without its features.
   'plugins/features': [
+    'formats/principals',
     'formats/base32',
     'formats/key-pairs',
     'vault',
@@ -129,6 +136,9 @@ const mayImport = {
     'lib/telemetry',
   ],
   'plugins/auth': [
+    'formats/claims',
+    'formats/ldap-names',
+    'formats/principals',
     'vault',
     'plugins/account-rotation',
     'outbound/aws',
@@ -149,6 +159,9 @@ const mayImport = {
   // The host of external plug-ins needs as much of the core as features do.
   'plugins/external': ['vault', 'formats/x509', 'lib/jobs', 'lib', 'lib/wire', 'lib/telemetry'],
   'plugins/engines': [
+    'formats/claims',
+    'formats/ldap-names',
+    'formats/principals',
     'formats/base32',
     'formats/database-setup',
     'plugins/external',
@@ -207,6 +220,7 @@ const mayImport = {
   // What a broker may use, as the vault decides.
   'delivery/broker-access': ['formats/broker-rules', 'client', 'lib', 'lib/wire'],
   delivery: [
+    'formats/claims',
     'outbound/aws',
     'outbound/cloud-tools',
     'client',
@@ -221,6 +235,7 @@ const mayImport = {
     'lib/telemetry',
   ],
   'delivery/kubernetes': [
+    'formats/claims',
     'delivery',
     'formats/go-template',
     'formats/x509',
@@ -236,6 +251,7 @@ const mayImport = {
     'lib/telemetry',
   ],
   'cli/migration': [
+    'formats/principals',
     'client',
     'formats/hcl',
     'formats/tar',

@@ -67,17 +67,18 @@ export function readAttributes(name: Uint8Array): readonly (readonly NameAttribu
 /**
  * The common name of the subject itself; "" if it has none. Active Directory also names containers by CN, as in
  * `DC=corp, CN=Users, CN=ana`. Names begin at the root (X.501 9.2), so the last one counts, as in Go, unless the
- * domain follows them all. @throws RangeError
+ * root follows them all. @throws RangeError
  */
 export function commonNameIn(name: Uint8Array): string {
   const attributes = readAttributes(name).flat();
-  const domainAt = attributes.findIndex(({ id }) => id === DOMAIN_COMPONENT);
+  const rootAt = attributes.findIndex(({ id }) => ROOTS.includes(id));
   const isCommonName = ({ id }: NameAttribute) => id === nameParts.commonName;
   const lastAt = attributes.findLastIndex(isCommonName);
-  return (domainAt > lastAt ? attributes.find(isCommonName) : attributes[lastAt])?.text ?? '';
+  return (rootAt > lastAt ? attributes.find(isCommonName) : attributes[lastAt])?.text ?? '';
 }
 
 const DOMAIN_COMPONENT = '0.9.2342.19200300.100.1.25';
+const ROOTS: readonly string[] = [DOMAIN_COMPONENT, nameParts.country, nameParts.organization];
 
 function textOrHex(value: DerValue): string {
   try {

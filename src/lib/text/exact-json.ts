@@ -37,7 +37,7 @@ function markedIfAltered(token: string): string {
   return isExact ? token : JSON.stringify(MARK + checked(token));
 }
 
-/** A number beyond 2^53, such as a 64-bit id. It converts to the text that was written, also in JSON. */
+/** A number that JavaScript would round, such as a 64-bit id. It converts to the text that was written, also in JSON. */
 export class LongNumber {
   readonly #text: string;
 
@@ -61,15 +61,24 @@ export function parseIds(
 ): unknown {
   if (!MAY_BE_ALTERED.test(json)) return JSON.parse(json);
   const marked = json.replace(TOKEN, (token) =>
-    Math.abs(Number(token)) > Number.MAX_SAFE_INTEGER
-      ? JSON.stringify(MARK + checked(token))
-      : token,
+    isLong(token) ? JSON.stringify(MARK + checked(token)) : token,
   );
   if (marked === json) return JSON.parse(json);
   return JSON.parse(marked, (_, value: unknown) => {
     const plain = plainNumber(value);
     return plain === value ? value : convert(String(plain));
   });
+}
+
+function isLong(token: string): boolean {
+  if (token.startsWith('"')) return false;
+  const value = Number(token);
+  if (Math.abs(value) > Number.MAX_SAFE_INTEGER) return true;
+  if (String(value) === token) return false;
+  // A double tells apart all numbers of 15 digits, unless they are too small for it.
+  const digits = token.replace(/[eE].*|[-.]/g, '');
+  const count = digits.search(/[1-9]0*$/) - digits.search(/[1-9]/) + 1;
+  return count > 15 || (Math.abs(value) < 1e-300 && /[1-9]/.test(digits));
 }
 
 /** The text of a string or number from `parseIds`; undefined for any other value. */

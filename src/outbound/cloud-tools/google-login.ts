@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { claimsIn } from '../../formats/claims/index.ts';
 import { isPayload, jsonObjectIn, type Payload, StrongroomError } from '../../lib/index.ts';
 import { safeAddress } from '../egress/index.ts';
 import {
@@ -62,8 +63,7 @@ export async function googleLoginIdentity(
 
 /** Checks that the token of a machine is that of the requested service account. */
 function ofAccount(token: string, serviceAccount: string | undefined): string {
-  const { email, sub } =
-    jsonObjectIn(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) ?? {};
+  const { email, sub } = claimsIn(token) ?? {};
   if ([undefined, email, sub].includes(serviceAccount)) return token;
   throw new StrongroomError(
     'cli.usage',

@@ -15,6 +15,5 @@ export {
   urlsOf,
   warningsOfSettings,
 } from './directory-settings.ts';
-export { inFilter, inName } from './escape.ts';
-export { readDn } from './read-dn.ts';
+export { inFilter } from './escape.ts';
 export { causeCodeOf, closedAccountCodes, resultCodeOf, resultCodes } from './result-codes.ts';

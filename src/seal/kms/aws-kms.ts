@@ -1,3 +1,4 @@
+import { arnText, readArn } from '../../formats/principals/index.ts';
 import { type Clock, hasCode, hex, StrongroomError, sha256 } from '../../lib/index.ts';
 import {
   type AwsEndpoint,
@@ -26,7 +27,6 @@ export interface AwsKmsSettings {
   readonly identity?: Identity | undefined;
 }
 
-const ARN = /^arn:[a-z-]+:kms:([a-z0-9-]+):\d{12}:/;
 /** The name of the encryption context, which appears in CloudTrail. */
 const CONTEXT = 'strongroom-envelope';
 const SERVICE = 'AWS KMS';
@@ -85,7 +85,7 @@ function endpointFor(
 ): AwsEndpoint {
   const named =
     region ??
-    ARN.exec(key)?.[1] ??
+    readArn(key)?.region ??
     (environment['AWS_REGION'] || environment['AWS_DEFAULT_REGION'] || '');
   const own = endpointOf('kms', named, environment);
   const url = endpoint ?? environment['AWS_ENDPOINT_URL_KMS'] ?? environment['AWS_ENDPOINT_URL'];
@@ -98,9 +98,8 @@ function endpointFor(
 
 /** Rewrites a key's ARN to the node's region, so that a node uses its local copy of a multi-region key. */
 function inRegion(key: string, { region }: AwsEndpoint): string {
-  return key.includes(':key/mrk-')
-    ? key.replace(/^(arn:[a-z-]+:kms:)[a-z0-9-]+/, `$1${region}`)
-    : key;
+  const arn = readArn(key);
+  return arn?.resource.startsWith('key/mrk-') ? arnText({ ...arn, region }) : key;
 }
 
 function failureOf(error: AwsError): StrongroomError {

@@ -1,6 +1,7 @@
 import { Attribute, Change } from 'ldapts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { inFilter, inName } from '../../../src/outbound/ldap/index.ts';
+import { inName } from '../../../src/formats/ldap-names/index.ts';
+import { inFilter } from '../../../src/outbound/ldap/index.ts';
 import { ldap } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault, warningOf } from '../../api/http/http-vault.ts';
 import { activeDirectory } from '../../harness/active-directory.ts';

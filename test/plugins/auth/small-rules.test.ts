@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { readDn } from '../../../src/outbound/ldap/index.ts';
 import { callerFrom, needsPath } from '../../../src/plugins/auth/aws/principal.ts';
 import { sentHeaders } from '../../../src/plugins/auth/aws/sent-headers.ts';
 import { areWithin } from '../../../src/plugins/auth/bound-addresses.ts';
@@ -83,24 +82,4 @@ describe('a caller from AWS', () => {
     expect([null, ''].map(sentHeaders)).toEqual(['', '']);
     expect(() => sentHeaders(7)).toThrow('must be a JSON object');
   });
-});
-
-it.each([
-  ['CN=James \\"Jim\\" Smith\\, III,DC=net', [[['cn', 'James "Jim" Smith, III']], [['dc', 'net']]]],
-  [
-    'OU=Sales+CN=J.  Smith',
-    [
-      [
-        ['ou', 'Sales'],
-        ['cn', 'J.  Smith'],
-      ],
-    ],
-  ],
-  ['CN=Lu\\C4\\8Di\\C4\\87', [[['cn', 'Lučić']]]],
-  ['cn = \\ a\\\\2C\\  , o=b', [[['cn', ' a\\2C ']], [['o', 'b']]]],
-  ['Temps, outside', undefined],
-  ['cn=a,', undefined],
-  ['cn=a,b', undefined],
-])('the distinguished name %s is read as in RFC 4514', (text, parts) => {
-  expect(readDn(text)).toEqual(parts);
 });

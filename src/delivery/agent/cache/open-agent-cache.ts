@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { claimsIn } from '../../../formats/claims/index.ts';
 import { savedLines } from '../../../lib/index.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
 import { AgentCache, type AgentCacheOptions } from './agent-cache.ts';
@@ -26,11 +27,7 @@ export async function openAgentCache(
 /** Identifies the service account, because Kubernetes replaces the token of a running pod. */
 function accountIn(path: string): string {
   const token = savedLines(readFileSync(path)).trim();
-  try {
-    const claims = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
-    if (typeof claims.sub === 'string') return claims.sub;
-  } catch {
-    // A file that is not a JWT is identified by its text.
-  }
-  return createHash('sha256').update(token).digest('hex');
+  const subject = claimsIn(token)?.['sub'];
+  // A file that is not a JWT is identified by its text.
+  return typeof subject === 'string' ? subject : createHash('sha256').update(token).digest('hex');
 }

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
+import { claimsIn } from '../../../formats/claims/index.ts';
 import { CaFile } from '../../../lib/index.ts';
 import type { StaleMonitor } from '../../index.ts';
 import type { AccountLogin, SessionPorts } from '../accounts/account-session.ts';
@@ -122,11 +123,6 @@ export class PodVolumes implements AsyncDisposable {
 
 /** Whether the token is valid for at least another minute. */
 function isGood(token: string): boolean {
-  try {
-    const claims = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString('utf8');
-    const { exp } = JSON.parse(claims) as { readonly exp?: unknown };
-    return typeof exp === 'number' && exp * 1_000 - Date.now() > 60_000;
-  } catch {
-    return false;
-  }
+  const exp = claimsIn(token)?.['exp'];
+  return typeof exp === 'number' && exp * 1_000 - Date.now() > 60_000;
 }

@@ -1,3 +1,4 @@
+import { principalOf } from '../../../formats/principals/index.ts';
 import { invalidRequest, systemClock } from '../../../lib/index.ts';
 import { type AwsCredentials, AwsError, assumeRole } from '../../../outbound/aws/index.ts';
 import {
@@ -11,7 +12,6 @@ import { mountField, namesLike } from '../names.ts';
 import { type AwsCallOptions, unavailable } from './call-aws.ts';
 import { type ClientConfig, configuredSts, kinds, retriesOf } from './client-config.ts';
 
-const ROLE = /^arn:aws(?:-[a-z]+)*:iam::(\d{12}):role\/[\w+=,.@/-]{1,512}$/;
 const SESSION = 'strongroom';
 const SESSION_SECONDS = '900';
 
@@ -50,7 +50,8 @@ export function accountRoleOperations(): readonly Operation[] {
     summary: 'Sets the role with which the vault looks up callers of another AWS account',
     fields,
     checked(role, { name: account }) {
-      if (ROLE.exec(role.stsRole)?.[1] !== account)
+      const principal = principalOf(role.stsRole);
+      if (principal?.kind !== 'role' || principal.account !== account)
         throw invalidRequest('sts_role must be the ARN of a role in this account');
       return role;
     },

@@ -1,3 +1,4 @@
+import { type Principal, principalOf } from '../../../formats/principals/index.ts';
 import { hasCode, invariant, StrongroomError } from '../../../lib/index.ts';
 import {
   type AwsCredentials,
@@ -11,7 +12,7 @@ import {
 import { type AccountRole, assumed } from './account-roles.ts';
 import { type AwsCallOptions, callAws, unavailable } from './call-aws.ts';
 import { type ClientConfig, retriesOf } from './client-config.ts';
-import { isSamePrincipal, type Principal, principalOf } from './principal.ts';
+import { isSamePrincipal } from './principal.ts';
 
 const VERSION = '2010-05-08';
 

@@ -1,10 +1,10 @@
-/** A role or user of IAM. */
-export interface Principal {
-  readonly partition: string;
-  readonly account: string;
-  readonly kind: 'role' | 'user';
-  readonly name: string;
-}
+import {
+  inAccount,
+  type Principal,
+  pathless,
+  principalOf,
+  roleOfSession,
+} from '../../../formats/principals/index.ts';
 
 /** The signer of a request, as STS names it. */
 export interface Caller extends Principal {
@@ -16,39 +16,18 @@ export interface Caller extends Principal {
   readonly uniqueId: string;
 }
 
-const PARTITION = 'aws(?:-[a-z]+)*';
-const NAME = String.raw`[\w+=,.@-]{1,64}`;
-const PATH = String.raw`(?:[\w+=,.@-]+/)*`;
-const SESSION = new RegExp(`^arn:(${PARTITION}):sts::(\\d{12}):assumed-role/(${NAME})/${NAME}$`);
-const ENTITY = new RegExp(`^arn:(${PARTITION}):iam::(\\d{12}):(role|user)/${PATH}(${NAME})$`);
-/** The beginning of a bound ARN. The account number must be complete, because anybody can open an AWS account. */
-const PREFIX = new RegExp(String.raw`^arn:${PARTITION}:iam::\d{12}:[\w+=,.@/-]*\*$`);
-
 /**
  * The caller from the response of STS. Undefined for the root user of an account and for federated users, because no role
  * can name them.
  */
 export function callerFrom(arn: string, userId: string): Caller | undefined {
-  const [, partition = '', account = '', name = ''] = SESSION.exec(arn) ?? [];
-  const principal: Principal | undefined =
-    name === '' ? principalOf(arn) : { partition, account, kind: 'role', name };
+  const role = roleOfSession(arn);
+  const principal = role ?? principalOf(arn);
   // A role's id is followed by the name of the session.
   const [, uniqueId] = /^(\w{16,128})(?::|$)/.exec(userId) ?? [];
   if (principal === undefined || uniqueId === undefined) return undefined;
-  const canonicalArn = name === '' ? arn : pathless(principal);
+  const canonicalArn = role === undefined ? arn : pathless(role);
   return { ...principal, arn, canonicalArn, uniqueId };
-}
-
-/** The role or user that an ARN names. Undefined for all other ARNs. */
-export function principalOf(arn: string): Principal | undefined {
-  const [, partition = '', account = '', kind, name = ''] = ENTITY.exec(arn) ?? [];
-  if (kind !== 'role' && kind !== 'user') return undefined;
-  return { partition, account, kind, name };
-}
-
-/** Returns an ARN without its path. Role names are unique in an account, whatever their paths are. */
-export function pathless({ partition, account, kind, name }: Principal): string {
-  return `arn:${partition}:iam::${account}:${kind}/${name}`;
 }
 
 export function isSamePrincipal(one: Principal | undefined, other: Principal): boolean {
@@ -57,7 +36,9 @@ export function isSamePrincipal(one: Principal | undefined, other: Principal): b
 
 /** Whether a text can be a bound principal: the ARN of a role or user, or the beginning of one and "*". */
 export function isPattern(text: string): boolean {
-  return PREFIX.test(text) || principalOf(text) !== undefined;
+  // The account number must be complete, because anybody can open an AWS account.
+  const isPrefix = /^[\w+=,.@/-]*\*$/.test(inAccount(text, 'iam')?.resource ?? '');
+  return isPrefix || principalOf(text) !== undefined;
 }
 
 /** The principals that a role of the vault accepts. */
@@ -89,6 +70,6 @@ export function needsPath({ patterns }: Bound, caller: Caller): boolean {
 }
 
 /** The beginning that the ARNs of all roles of the account share, and those of all users. */
-function allOfKind({ partition, account, kind }: Principal): string {
-  return `arn:${partition}:iam::${account}:${kind}/`;
+function allOfKind(principal: Principal): string {
+  return pathless({ ...principal, name: '' });
 }

@@ -1,3 +1,4 @@
+import { pathless, principalOf } from '../../../formats/principals/index.ts';
 import { invalidRequest, newUuid } from '../../../lib/index.ts';
 import {
   absentPolicies,
@@ -20,7 +21,7 @@ import {
 import { accountRoles } from './account-roles.ts';
 import { type ClientConfig, clientConfig, kinds, reachOf } from './client-config.ts';
 import { lookUp } from './iam.ts';
-import { type Bound, isPattern, pathless, principalOf } from './principal.ts';
+import { type Bound, isPattern } from './principal.ts';
 
 const PRINCIPALS_MAX = 100;
 const LOOK_UPS_MS_MAX = 20_000;

@@ -1,4 +1,5 @@
 import type { JWTPayload } from 'jose';
+import { claimsIn } from '../../../formats/claims/index.ts';
 import { type ProofContext, wrongCredentials } from '../../../vault/index.ts';
 import { hasExternalGroups } from '../jwt/claims.ts';
 import { verifiedClaims } from '../jwt/verify.ts';
@@ -42,16 +43,11 @@ export async function callerOf(
   jwt: string,
 ): Promise<Caller> {
   const { resource } = config;
-  const { decodeJwt } = await import('jose');
-  let version: unknown;
-  try {
-    version = decodeJwt(jwt)['ver'];
-  } catch {
-    throw wrongCredentials('The token is not a valid JWT');
-  }
+  const unverified = claimsIn(jwt);
+  if (unverified === undefined) throw wrongCredentials('The token is not a valid JWT');
   const keysOf = (isMissing: boolean) =>
     tenants
-      .keysOf(mount.egress, config, version === '2.0', nowMs, isMissing)
+      .keysOf(mount.egress, config, unverified['ver'] === '2.0', nowMs, isMissing)
       .catch((error: unknown) => {
         log.warn({ mount: mount.path, error: String(error) }, 'Azure publishes no usable keys');
         throw unavailable();

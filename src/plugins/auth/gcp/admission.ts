@@ -1,3 +1,4 @@
+import { projectOfAccount } from '../../../formats/principals/index.ts';
 import { wrongCredentials } from '../../../vault/index.ts';
 import type { Caller, Instance } from './caller.ts';
 import type { GoogleClient } from './google-client.ts';
@@ -39,7 +40,8 @@ async function admitAccount(role: GcpRole, caller: Caller, google: GoogleClient 
   if (caller.instance !== undefined && !role.allowGceInference)
     throw wrongCredentials('The role does not let instances log in (allow_gce_inference)');
   const account = google === undefined ? caller : await accountFrom(google, caller);
-  const projectId = 'projectId' in account ? account.projectId : projectIn(caller.email);
+  const projectId =
+    'projectId' in account ? account.projectId : projectOfAccount(caller.email ?? '');
   requireAccount(role, account);
   requireProject(role, projectId);
   return { ...account, projectId, instance: caller.instance };
@@ -177,11 +179,6 @@ function required(google: GoogleClient | undefined, what: string): GoogleClient 
   throw wrongCredentials(
     `Cannot check ${what} of the role: the method's configuration has neither credentials nor use_instance_identity`,
   );
-}
-
-/** Returns the project in the e-mail address of a user-created service account. Project ids are never reused. */
-function projectIn(email = ''): string | undefined {
-  return /@([a-z][a-z\d-]{4,28}[a-z\d])\.iam\.gserviceaccount\.com$/.exec(email)?.[1];
 }
 
 /** Returns the region of a zone: "us-east1" for "us-east1-b". */

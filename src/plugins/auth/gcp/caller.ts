@@ -1,5 +1,5 @@
 import type { JWTPayload } from 'jose';
-import { idText } from '../../../lib/index.ts';
+import { claimInside, claimsIn, claimText } from '../../../formats/claims/index.ts';
 import { type ProofContext, wrongCredentials } from '../../../vault/index.ts';
 import { jwtConfig } from '../jwt/config.ts';
 import { type KeyRing, UnexpectedResponse } from '../jwt/keys.ts';
@@ -49,7 +49,11 @@ export async function callerOf(
   },
 ): Promise<Caller> {
   const { config, jwt } = options;
-  const { iss, sub = '' } = await decodeUnverified(jwt);
+  // These claims only choose the keys that verify the token.
+  const unverified: JWTPayload | undefined = claimsIn(jwt);
+  if (unverified === undefined) throw wrongCredentials('The token is not a valid JWT');
+  const { iss } = unverified;
+  const sub = claimText(unverified.sub) ?? '';
   const isOfGoogle = ISSUERS.includes(iss ?? '');
   if (!isOfGoogle && !EMAIL.test(sub) && !UNIQUE_ID.test(sub))
     throw wrongCredentials('The token is neither from Google nor from a service account');
@@ -84,16 +88,6 @@ export async function callerOf(
   return { email, uniqueId: sub, instance: instanceIn(claims) };
 }
 
-/** Decodes a token without verifying it. Only used to choose the keys that verify it. */
-async function decodeUnverified(jwt: string): Promise<JWTPayload> {
-  const { decodeJwt } = await import('jose');
-  try {
-    return decodeJwt(jwt);
-  } catch {
-    throw wrongCredentials('The token is not a valid JWT');
-  }
-}
-
 function requireAudience({ aud }: JWTPayload, role: string): void {
   const audiences = [aud ?? []].flat();
   const isForRole = (audience: string) => `/${audience}`.toLowerCase().endsWith(`/vault/${role}`);
@@ -102,10 +96,8 @@ function requireAudience({ aud }: JWTPayload, role: string): void {
 }
 
 function instanceIn(claims: JWTPayload): Instance | undefined {
-  const google = claims['google'] as { readonly compute_engine?: unknown } | undefined;
-  const found = google?.compute_engine as Readonly<Record<string, unknown>> | undefined;
-  if (typeof found !== 'object' || found === null) return undefined;
-  const text = (name: string) => idText(found[name]) ?? '';
+  const text = (name: string) =>
+    claimText(claimInside(claims, ['google', 'compute_engine', name])) ?? '';
   const instance = {
     id: text('instance_id'),
     name: text('instance_name'),

@@ -1,3 +1,4 @@
+import { type Claims } from '../../../formats/claims/index.ts';
 import { parseIds } from '../../../lib/index.ts';
 import {
   IMPORTED_LOGIN,
@@ -8,7 +9,7 @@ import {
   wrongCredentials,
 } from '../../../vault/index.ts';
 import { grantOf } from '../token-settings.ts';
-import { type Claims, identityOf } from './claims.ts';
+import { identityOf } from './claims.ts';
 import { jwtConfig } from './config.ts';
 import type { JwtRole, JwtRoles } from './roles.ts';
 

@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
+import { type Claims } from '../../../formats/claims/index.ts';
 import type { OutsideRequest } from '../../../outbound/egress/index.ts';
 import {
   authResponse,
@@ -13,7 +14,6 @@ import {
 } from '../../../vault/index.ts';
 import { mountField, nameField } from '../names.ts';
 import { addressNamedBy, requestJson } from '../outside/request-json.ts';
-import type { Claims } from './claims.ts';
 import { type JwtConfig, jwtConfig, kinds } from './config.ts';
 import { grantTo, renewal } from './grant.ts';
 import { type Issuer, type KeyRing, reachOf } from './keys.ts';

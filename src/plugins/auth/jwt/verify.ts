@@ -1,14 +1,7 @@
-import {
-  base64url,
-  type JWTPayload,
-  type JWTVerifyOptions,
-  type JWTVerifyResult,
-  jwtVerify,
-} from 'jose';
-import { parseIds } from '../../../lib/index.ts';
+import { type JWTPayload, type JWTVerifyOptions, type JWTVerifyResult, jwtVerify } from 'jose';
+import { type Claims, claimsIn } from '../../../formats/claims/index.ts';
 import { type ProofContext, wrongCredentials } from '../../../vault/index.ts';
 import { isJoseError } from '../outside/jose-errors.ts';
-import type { Claims } from './claims.ts';
 import { ALGORITHMS, type JwtConfig } from './config.ts';
 import type { KeyRing, Keys } from './keys.ts';
 import { isForAnybody, type JwtRole, skewOf } from './roles.ts';
@@ -95,9 +88,9 @@ export async function verifiedClaims(
     const isForThis = TYPES.test(typ) || (isSvid && typ === 'JOSE');
     if (!isForThis) throw wrongCredentials('The signed token has the wrong type (typ)');
     // The library rounds long numbers, so the verified text is parsed again.
-    const [, text = ''] = jwt.split('.');
-    const exact = parseIds(new TextDecoder().decode(base64url.decode(text))) as JWTPayload;
-    return { claims: exact, keys };
+    const claims = claimsIn(jwt);
+    if (claims === undefined) throw wrongCredentials('The token is not a valid JWT');
+    return { claims, keys };
   } catch (error) {
     if (!isJoseError(error) && !(error instanceof TypeError)) throw error;
     throw wrongCredentials(faultOf(error));

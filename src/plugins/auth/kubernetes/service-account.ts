@@ -1,4 +1,5 @@
-import { decodeJwt, jwtVerify } from 'jose';
+import { jwtVerify } from 'jose';
+import { claimsIn, claimValues } from '../../../formats/claims/index.ts';
 import type { Payload } from '../../../lib/index.ts';
 import { isOwnCluster, ofPod, safeAddress } from '../../../outbound/egress/index.ts';
 import {
@@ -53,11 +54,7 @@ export async function accountOf(
 
 /** The audiences that a token names. The signature is not checked. */
 export function audiencesOf(token: string): readonly string[] {
-  try {
-    return [decodeJwt(token).aud ?? []].flat().filter((audience) => typeof audience === 'string');
-  } catch {
-    return [];
-  }
+  return claimValues(claimsIn(token)?.['aud']).filter((audience) => typeof audience === 'string');
 }
 
 /** Builds the error for a token whose audience the role lacks, the most common reason why pods are rejected. */

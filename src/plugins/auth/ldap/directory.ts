@@ -1,11 +1,11 @@
 import type { Client, Entry } from 'ldapts';
+import { inName } from '../../../formats/ldap-names/index.ts';
 import { hasCode, StrongroomError } from '../../../lib/index.ts';
 import {
   causeCodeOf,
   closedAccountCodes,
   connectDirectory,
   inFilter,
-  inName,
   noteSilent,
   resultCodeOf,
   resultCodes,

@@ -1,6 +1,7 @@
 import type { Client, Entry } from 'ldapts';
+import { readDn } from '../../../formats/ldap-names/index.ts';
 import type { StrongroomError } from '../../../lib/index.ts';
-import { readDn, resultCodeOf, resultCodes } from '../../../outbound/ldap/index.ts';
+import { resultCodeOf, resultCodes } from '../../../outbound/ldap/index.ts';
 import { pluginError, withCheck } from '../../../vault/index.ts';
 import type { LdapConfig } from './config.ts';
 import { filled } from './filter.ts';

@@ -1,3 +1,4 @@
+import { principalOf } from '../../../formats/principals/index.ts';
 import { hasCode, invalidRequest, type Random } from '../../../lib/index.ts';
 import { CREDENTIAL_SOURCES, endpointOf } from '../../../outbound/aws/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
@@ -195,7 +196,7 @@ function check(root: Omit<AwsRoot, 'account' | 'isOutsideOnly'>): void {
       throw invalidRequest(`${name} is not an AWS region, such as "eu-west-1"`);
   if ((roleArn === '') !== (identityTokenAudience === ''))
     throw invalidRequest('role_arn and identity_token_audience must be set together');
-  if (roleArn !== '' && !/^arn:aws[\w-]*:iam::\d{12}:role\/[\w+=,.@/-]+$/.test(roleArn))
+  if (roleArn !== '' && principalOf(roleArn)?.kind !== 'role')
     throw invalidRequest('role_arn must be an ARN such as "arn:aws:iam::123456789012:role/vault"');
   if (maxRetries > RETRIES_MAX && maxRetries !== RETRIES_BY_DEFAULT)
     throw invalidRequest(`max_retries must be at most ${RETRIES_MAX}`);

@@ -1,3 +1,4 @@
+import { readArn } from '../../../formats/principals/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import { type MessageOf, type MessageSpec, type Operation } from '../../../vault/index.ts';
 import { engineRoles, remainingLeases } from '../engine-roles.ts';
@@ -98,7 +99,7 @@ function check(role: AwsRole): void {
       'policy_document or policy_arns is required for credential_type federation_token: without one, AWS allows nothing',
     );
   for (const list of [role.roleArns, role.policyArns])
-    if (list.length > ARNS_MAX || !list.every((arn) => /^arn:aws[\w-]*:iam::/.test(arn)))
+    if (list.length > ARNS_MAX || !list.every((arn) => readArn(arn)?.service === 'iam'))
       throw invalidRequest(
         `role_arns and policy_arns must each contain at most ${ARNS_MAX} ARNs, such as "arn:aws:iam::123456789012:role/web"`,
       );

@@ -1,3 +1,4 @@
+import { accountKey } from '../../../formats/ldap-names/index.ts';
 import { isSameSecret, type MountRef } from '../../../vault/index.ts';
 import {
   type Login,
@@ -12,7 +13,6 @@ import {
 } from '../../account-rotation/index.ts';
 import { type DirectoryAccess, defaultPasswordPolicy, requireAccess } from './config/config.ts';
 import type { Parts } from './deps.ts';
-import { accountKey } from './names.ts';
 import { ownerOf } from './owners.ts';
 import { passwordServer } from './password-server.ts';
 import { accounts } from './records.ts';

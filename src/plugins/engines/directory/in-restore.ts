@@ -1,3 +1,4 @@
+import { accountKey } from '../../../formats/ldap-names/index.ts';
 import {
   decodePair,
   describedAs,
@@ -10,7 +11,6 @@ import {
 import type { AccountUse } from '../../account-rotation/index.ts';
 import { CONFIG_KEY, directoryConfig } from './config/config.ts';
 import type { AccountSet } from './library/set-records.ts';
-import { accountKey } from './names.ts';
 import { type OwnedAccount, type Owner, ownerOf, ownerPaths } from './owners.ts';
 import { kinds } from './records.ts';
 import { isSameServer } from './same-account.ts';

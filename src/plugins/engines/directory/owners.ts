@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
+import { accountKey, dnKey } from '../../../formats/ldap-names/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import { MountRecords, type ReadsMount, type WritesMount } from '../../../vault/index.ts';
-import { accountKey, dnKey } from './names.ts';
 import { kinds } from './records.ts';
 
 /**

@@ -1,9 +1,9 @@
+import { dnKey } from '../../../formats/ldap-names/index.ts';
 import { equalBytes, invalidRequest } from '../../../lib/index.ts';
 import { urlsOf } from '../../../outbound/ldap/index.ts';
 import { isRestoredCopy, type MountRef, mountsOf, type StorageView } from '../../../vault/index.ts';
 import { type DirectoryConfig, directoryConfig } from './config/config.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
-import { dnKey } from './names.ts';
 import { isClaimed, type OwnedAccount } from './owners.ts';
 import { kinds } from './records.ts';
 

@@ -1,3 +1,4 @@
+import { dnKey } from '../../../formats/ldap-names/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
   isSameSecret,
@@ -8,7 +9,6 @@ import {
 import { type RotatingAccount, sharedLogin, wakeOf } from '../../account-rotation/index.ts';
 import { type DirectoryAccess, directoryConfig, readRoot, writeRoot } from './config/config.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
-import { dnKey } from './names.ts';
 import { isSameServer } from './same-account.ts';
 
 /** Gives access to the logins with which the directory engine's own mounts log in. */

@@ -1,3 +1,4 @@
+import { projectOfAccount } from '../../../formats/principals/index.ts';
 import { type Clock, hasCode, type Payload } from '../../../lib/index.ts';
 import type { AccessToken } from '../../../outbound/egress/index.ts';
 import {
@@ -222,7 +223,7 @@ export class GoogleAccounts {
 
 /** A service account's resource name. Without the project in it, Google answers 403 for a missing account. */
 function nameOf(email: string): string {
-  const [, project = '-'] = /@([a-z\d-]+)\.iam\.gserviceaccount\.com$/.exec(email) ?? [];
+  const project = projectOfAccount(email) ?? '-';
   return `projects/${project}/serviceAccounts/${encodeURIComponent(email)}`;
 }
 

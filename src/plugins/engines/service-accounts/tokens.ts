@@ -1,4 +1,5 @@
-import type { Payload, Random } from '../../../lib/index.ts';
+import { claimsIn } from '../../../formats/claims/index.ts';
+import type { Random } from '../../../lib/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
@@ -238,8 +239,7 @@ async function tokenFor(
 
 /** Warns if the token's lifetime differs from the lease, because the cluster has its own limits. */
 function endsOtherwise(token: string, ttlMs: number): readonly string[] {
-  const [, claims = ''] = token.split('.');
-  const { exp, iat } = claimsIn(claims);
+  const { exp, iat } = claimsIn(token) ?? {};
   if (typeof exp !== 'number' || typeof iat !== 'number') return [];
   const lifeMs = (exp - iat) * 1000;
   if (Math.abs(lifeMs - ttlMs) < 1000) return [];
@@ -247,12 +247,4 @@ function endsOtherwise(token: string, ttlMs: number): readonly string[] {
   return [
     `The cluster issued a token with a TTL of ${lifeMs / 1000} s, which is ${how} than the lease`,
   ];
-}
-
-function claimsIn(text: string): Payload {
-  try {
-    return JSON.parse(Buffer.from(text, 'base64url').toString()) as Payload;
-  } catch {
-    return {};
-  }
 }

@@ -1,4 +1,4 @@
-import { idText } from '../../../lib/index.ts';
+import { claimInside, subjectName } from '../../../formats/claims/index.ts';
 import type { SignedClaims } from '../../contract/signed-token-verifier.ts';
 import { wrongCredentials } from '../../plugin/logins/wrong-credentials.ts';
 import { issuerKey, type OAuthProfile } from '../../records/oauth-profile.ts';
@@ -33,7 +33,7 @@ function actorIn({ actorClaim, issuerId }: OAuthProfile, claims: SignedClaims): 
   const actor = nameAt(claims, actorClaim);
   if (actor === undefined && act !== undefined)
     throw wrongCredentials(`The signed token has an actor, but no claim ${actorClaim}`);
-  const issuer = own(act, 'iss') ?? issuerId;
+  const issuer = claimInside(act, ['iss']) ?? issuerId;
   if (typeof issuer !== 'string' || issuerKey(issuer) !== issuerKey(issuerId))
     throw wrongCredentials('The actor of the signed token has another issuer');
   return actor;
@@ -41,15 +41,6 @@ function actorIn({ actorClaim, issuerId }: OAuthProfile, claims: SignedClaims): 
 
 /** A claim by its name, or inside others if the name has dots. */
 function nameAt(claims: SignedClaims, name: string): string | undefined {
-  const direct = own(claims, name);
-  const found =
-    direct ?? name.split('.').reduce<unknown>((inside, step) => own(inside, step), claims);
-  const text = idText(found) ?? '';
-  return text === '' || text.length > NAME_CHARS_MAX ? undefined : text;
-}
-
-function own(value: unknown, name: string): unknown {
-  return typeof value === 'object' && value !== null && Object.hasOwn(value, name)
-    ? (value as Record<string, unknown>)[name]
-    : undefined;
+  const text = subjectName(claimInside(claims, [name]) ?? claimInside(claims, name.split('.')));
+  return text !== undefined && text.length <= NAME_CHARS_MAX ? text : undefined;
 }

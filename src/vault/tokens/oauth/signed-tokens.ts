@@ -1,3 +1,4 @@
+import { claimsIn } from '../../../formats/claims/index.ts';
 import { type Clock, RecentCache, SharedLimit, StrongroomError } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { SignedClaims, SignedTokenVerifier } from '../../contract/signed-token-verifier.ts';
@@ -213,12 +214,6 @@ function metaOf({ issuerId, uniqueIdClaim }: OAuthProfile, claims: SignedClaims)
 }
 
 function issuerIn(token: string): string | undefined {
-  try {
-    const [, claims = ''] = token.split('.');
-    const { iss } = JSON.parse(Buffer.from(claims, 'base64url').toString()) as SignedClaims;
-    return typeof iss === 'string' && iss.length <= ISSUER_CHARS_MAX ? iss : undefined;
-  } catch {
-    // The token is unverified input and may be malformed.
-    return undefined;
-  }
+  const iss = claimsIn(token)?.['iss'];
+  return typeof iss === 'string' && iss.length <= ISSUER_CHARS_MAX ? iss : undefined;
 }

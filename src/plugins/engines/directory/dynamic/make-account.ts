@@ -1,3 +1,4 @@
+import { dnKey } from '../../../../formats/ldap-names/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import {
   defineOperation,
@@ -109,12 +110,11 @@ export function accountImporter(parts: Parts) {
 function entriesToGo(records: readonly LdifRecord[], own: string | undefined): ReadonlySet<string> {
   const dnsOf = (kind: LdifRecord['kind']) =>
     records.filter((record) => record.kind === kind).map(({ dn }) => dn);
-  const plain = (dn: string) => dn.toLowerCase().replaceAll(' ', '');
   const deleted = dnsOf('delete');
   const isKept =
     own === undefined ||
     deleted.length === 0 ||
-    dnsOf('modify').some((dn) => plain(dn) === plain(own));
+    dnsOf('modify').some((dn) => dnKey(dn) === dnKey(own));
   return new Set(isKept ? deleted : [...deleted, own]);
 }
 

@@ -1,4 +1,4 @@
-import { inName } from '../../../../outbound/ldap/index.ts';
+import { inName } from '../../../../formats/ldap-names/index.ts';
 import { LdifError } from './ldif-error.ts';
 
 /**

@@ -1,3 +1,4 @@
+import { accountKey } from '../../../../formats/ldap-names/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import {
   asDuty,
@@ -12,7 +13,7 @@ import {
 import { mountField } from '../../common-fields.ts';
 import { managedAccount } from '../account-rotation.ts';
 import type { Parts } from '../deps.ts';
-import { accountKey, setField } from '../names.ts';
+import { setField } from '../names.ts';
 import { leasePathOf } from './check-out.ts';
 import { type CheckOut, checkOuts, requireSet, sets } from './set-records.ts';
 

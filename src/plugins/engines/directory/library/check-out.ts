@@ -1,3 +1,4 @@
+import { accountKey } from '../../../../formats/ldap-names/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import {
   defineOperation,
@@ -14,7 +15,7 @@ import { mountField } from '../../common-fields.ts';
 import { type TypedLeaseKind } from '../../typed-lease-kind.ts';
 import { managedAccount } from '../account-rotation.ts';
 import type { Parts } from '../deps.ts';
-import { accountKey, setField } from '../names.ts';
+import { setField } from '../names.ts';
 import { accounts, kinds } from '../records.ts';
 import { unreachableIfLockedOut } from '../server/failures.ts';
 import {

@@ -1,3 +1,4 @@
+import { accountKey } from '../../../../formats/ldap-names/index.ts';
 import {
   type Importer,
   importedToken,
@@ -7,7 +8,6 @@ import {
 } from '../../../../vault/index.ts';
 import { firstAccount } from '../../../account-rotation/index.ts';
 import { requireAccess } from '../config/config.ts';
-import { accountKey } from '../names.ts';
 import { claimAccount } from '../owners.ts';
 import { accounts, kinds } from '../records.ts';
 import { dropAccount } from './put-set.ts';

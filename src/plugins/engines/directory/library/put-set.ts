@@ -1,3 +1,4 @@
+import { accountKey } from '../../../../formats/ldap-names/index.ts';
 import { DAY_MS, invalidRequest } from '../../../../lib/index.ts';
 import {
   asDuty,
@@ -19,7 +20,7 @@ import { mountField } from '../../common-fields.ts';
 import { rotationOf } from '../account-rotation.ts';
 import { type DirectoryAccess, requireAccess } from '../config/config.ts';
 import type { Parts } from '../deps.ts';
-import { accountKey, setField } from '../names.ts';
+import { setField } from '../names.ts';
 import { claimAccount, releaseAccount } from '../owners.ts';
 import { accounts, kinds } from '../records.ts';
 import { requireOnlyOne } from '../same-account.ts';

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { accountKey } from '../../../../formats/ldap-names/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import {
   type MessageOf,
@@ -10,7 +11,7 @@ import {
 } from '../../../../vault/index.ts';
 import type { RotatingAccount } from '../../../account-rotation/index.ts';
 import { mountField, recordNames } from '../../common-fields.ts';
-import { accountKey, setField } from '../names.ts';
+import { setField } from '../names.ts';
 import { accounts, kinds } from '../records.ts';
 
 export const ACCOUNTS_MAX = 256;

@@ -1,3 +1,4 @@
+import { accountKey } from '../../../../formats/ldap-names/index.ts';
 import {
   defineOperation,
   message,
@@ -6,7 +7,7 @@ import {
   revision,
 } from '../../../../vault/index.ts';
 import { mountField } from '../../common-fields.ts';
-import { accountKey, setField } from '../names.ts';
+import { setField } from '../names.ts';
 import { checkOuts, freeAccount, requireSet, sets } from './set-records.ts';
 
 const account = message('LibraryAccount', {

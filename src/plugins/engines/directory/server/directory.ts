@@ -1,4 +1,5 @@
 import type { Client, Entry } from 'ldapts';
+import { dnKey } from '../../../../formats/ldap-names/index.ts';
 import type { Random } from '../../../../lib/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import {
@@ -11,7 +12,6 @@ import {
 } from '../../../../outbound/ldap/index.ts';
 import type { LoginResponse } from '../../../account-rotation/index.ts';
 import type { LdifRecord } from '../ldif/ldif.ts';
-import { dnKey } from '../names.ts';
 import { dnOfLogin, resetOwnPassword } from './active-directory.ts';
 import { applyRecords } from './apply-records.ts';
 import { failureOf } from './failures.ts';

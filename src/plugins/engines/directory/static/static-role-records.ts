@@ -1,7 +1,8 @@
+import { accountKey } from '../../../../formats/ldap-names/index.ts';
 import { type MessageOf, type MessageSpec } from '../../../../vault/index.ts';
 import { canaryFields, planFields, StaticRoles } from '../../../account-rotation/index.ts';
 import { mountField, recordNames } from '../../common-fields.ts';
-import { accountKey, roleField } from '../names.ts';
+import { roleField } from '../names.ts';
 import type { OwnedAccount } from '../owners.ts';
 import { kinds } from '../records.ts';
 

@@ -1,10 +1,10 @@
+import { accountKey } from '../../../../formats/ldap-names/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import { hasCanary, staticRoleSupport } from '../../../account-rotation/index.ts';
 import { managedAccount } from '../account-rotation.ts';
 import { requireAccess } from '../config/config.ts';
 import type { Parts } from '../deps.ts';
 import { accountUse } from '../in-restore.ts';
-import { accountKey } from '../names.ts';
 import { claimAccount, releaseAccount } from '../owners.ts';
 import { requireOnlyOne } from '../same-account.ts';
 import {

@@ -1,3 +1,4 @@
+import { principalOf } from '../../../../formats/principals/index.ts';
 import { hasCode } from '../../../../lib/index.ts';
 import {
   type AwsCallOptions,
@@ -38,7 +39,7 @@ export function faultOfAws(connection: Connection): string | undefined {
     return 'access_key_id and secret_access_key must be set together';
   if (credentialSource !== '' && (accessKeyId !== '' || sourceOf(connection) === undefined))
     return `credential_source must be one of ${CREDENTIAL_SOURCES.join(', ')}, without an access key`;
-  if (roleArn !== '' && !/^arn:aws[\w-]*:iam::\d{12}:role\/[\w+=,.@/-]+$/.test(roleArn))
+  if (roleArn !== '' && principalOf(roleArn)?.kind !== 'role')
     return 'role_arn must be an ARN such as "arn:aws:iam::123456789012:role/copies"';
   if (roleArn === '' && connection.externalId !== '') return 'external_id needs role_arn';
   return endpointOf('ssm', region) === undefined ? 'region is missing or unknown' : undefined;

@@ -1,3 +1,4 @@
+import { pathless, principalOf } from '../../../../../formats/principals/index.ts';
 import { hex, type Payload, sha256 } from '../../../../../lib/index.ts';
 import { IMPORTED_LOGIN } from '../../../../../vault/index.ts';
 import type { OldMount } from '../../converter.ts';
@@ -82,13 +83,13 @@ function pluginLogin(login: OldLogin) {
 
 function awsCaller(facts: Facts, role: Payload) {
   const { canonical_arn: canonicalArn = '', client_user_id: uniqueId, client_arn: arn } = facts;
-  const [, folder, partition, account, kind, name] =
-    /^(arn:([^:]+):iam::(\d+):(role|user)\/)([^/]+)$/.exec(canonicalArn) ?? [];
-  if (name === undefined || !uniqueId) return undefined;
+  const principal = principalOf(canonicalArn);
+  if (principal === undefined || pathless(principal) !== canonicalArn || !uniqueId)
+    return undefined;
   // The canonical ARN lacks a user's path, so it could match a pattern that the real ARN doesn't.
   const isBoundById = [role['bound_iam_principal_id_list']].flat().includes(uniqueId);
-  if (kind === 'user' && !arn && !isBoundById) return undefined;
-  return { partition, account, kind, name, canonicalArn, uniqueId, arn: arn || folder };
+  if (principal.kind === 'user' && !arn && !isBoundById) return undefined;
+  return { ...principal, canonicalArn, uniqueId, arn: arn || pathless({ ...principal, name: '' }) };
 }
 
 function googleCaller(meta: Facts, role: Payload) {

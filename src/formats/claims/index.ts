@@ -1,0 +1,9 @@
+export {
+  type Claims,
+  claimAt,
+  claimInside,
+  claimsIn,
+  claimText,
+  claimValues,
+  subjectName,
+} from './claims.ts';

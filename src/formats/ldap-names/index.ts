@@ -1,0 +1,1 @@
+export { accountKey, dnKey, inName, readDn } from './distinguished-name.ts';
