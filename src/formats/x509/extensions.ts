@@ -1,5 +1,6 @@
 import type { AltNames } from './alt-names.ts';
 import { generalNames, uriName } from './alt-names.ts';
+import type { NameConstraints } from './constrained-names.ts';
 import {
   bitString,
   der,
@@ -12,7 +13,7 @@ import {
   TRUE,
   tags,
 } from './der-writer.ts';
-import { encodeConstraints, type NameConstraints } from './name-constraints.ts';
+import { encodeConstraints } from './name-constraints.ts';
 import { extensionIds, type KeyUsage, keyUsages } from './object-ids.ts';
 
 type Extension = keyof typeof extensionIds;

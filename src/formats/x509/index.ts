@@ -11,6 +11,14 @@ export {
 } from './alt-names.ts';
 export { keyIdOf, signCertificate, signRequest } from './certificate.ts';
 export { certificateBag } from './certificate-bag.ts';
+export {
+  type CertificateName,
+  constrainedNames,
+  describeName,
+  forbiddenName,
+  isSameName,
+  nameForms,
+} from './constrained-names.ts';
 export { type CrlContent, crlEntry, signCrl } from './crl.ts';
 export {
   bitString,
@@ -39,8 +47,6 @@ export * as extensions from './extensions.ts';
 export { listedConstraints } from './listed-constraints.ts';
 export {
   commonConstraints,
-  forbiddenName,
-  isAddressIn,
   nameConstraintsIn,
   subtreesOf,
 } from './name-constraints.ts';

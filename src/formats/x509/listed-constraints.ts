@@ -1,5 +1,6 @@
 import { invalidRequest } from '../../lib/index.ts';
-import { type NameConstraints, subtreesOf } from './name-constraints.ts';
+import type { NameConstraints } from './constrained-names.ts';
+import { subtreesOf } from './name-constraints.ts';
 
 type Side = keyof NameConstraints;
 type Kind = 'DnsDomains' | 'IpRanges' | 'EmailAddresses' | 'UriDomains';

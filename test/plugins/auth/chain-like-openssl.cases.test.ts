@@ -174,14 +174,25 @@ async function verdictsOn(chains: readonly Chain[]) {
   const logins = await Promise.all(all.map(logsIn));
   return chains.map((chain, number) => ({
     chain: JSON.stringify(chain),
+    isExcludedForOthers: isExcludedForOthers(chain),
     login: logins[number],
     openssl: lines.has(`${number}: OK`),
   }));
 }
 
+/** Whether a chain has an exclusion, and a name of the same form that it may cover for other programs than OpenSSL. */
+function isExcludedForOthers(chain: Chain): boolean {
+  const excluded = chain.flatMap((link) => link.excluded ?? []);
+  return chain
+    .flatMap((link) => link.names ?? [])
+    .filter((name) => /shop\.example\.(?:\/|$)|\*|^(?:email|uri):.*a\.SHOP/.test(name))
+    .some((name) => excluded.some((base) => base.split(':')[0] === name.split(':')[0]));
+}
+
 async function expectAgreement(chains: readonly Chain[]): Promise<void> {
   const verdicts = await verdictsOn(chains);
-  expect(verdicts.filter(({ login, openssl }) => login !== openssl)).toEqual([]);
+  const differing = verdicts.filter(({ login, openssl }) => login !== openssl);
+  expect(differing.filter((one) => one.login || !one.isExcludedForOthers)).toEqual([]);
   const share = verdicts.filter(({ login }) => login).length / verdicts.length;
   expect(Math.min(share, 1 - share)).toBeGreaterThan(0.1);
 }
@@ -273,6 +284,17 @@ it('a login differs from OpenSSL on purpose in these cases', async () => {
   expect(verdicts.map(({ login, openssl }) => [login, openssl])).toEqual([
     [true, false],
     [true, false],
+  ]);
+});
+
+it.each([
+  ['dns:shop.example', 'dns:shop.example.'],
+  ['dns:a.shop.example', 'dns:*.shop.example'],
+  ['email:shop.example', 'email:ana@a.shop.example'],
+  ['uri:shop.example', 'uri:spiffe://a.shop.example/a'],
+])('a CA that excludes %s cannot vouch for %s, which only OpenSSL accepts', async (base, name) => {
+  expect(await verdictsOn([[{ excluded: [base] }, { names: [name] }]])).toMatchObject([
+    { login: false, openssl: true },
   ]);
 });
 

@@ -69,7 +69,7 @@ export async function signPlanned(
   serial = newSerial(c.random, plan.life.notAfterMs),
 ): Promise<IssuedCertificate> {
   const { issuer, life, signature, chain } = plan;
-  requireWithinConstraints(chain, plan.extensions);
+  requireWithinConstraints(plan);
   const signer = { name: issuer.certificate.subject, key: issuer.key, signature };
   const certificate = await signCertificate({ ...plan, ...life, serial }, signer);
   const issued = {

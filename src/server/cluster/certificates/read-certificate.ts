@@ -3,11 +3,17 @@ import {
   allowsKeyUsage,
   authorityIn,
   authorityKeyIdIn,
+  type CertificateName,
   commonNameIn,
+  constrainedNames,
   type Extensions,
   extendedKeyUsages,
   extensionIds,
+  forbiddenName,
+  isSameName,
   isSignedWeakly,
+  nameConstraintsIn,
+  nameForms,
   nameParts,
   purposesIn,
   readAttributes,
@@ -16,7 +22,6 @@ import {
   subjectKeyIdIn,
 } from '../../../formats/x509/index.ts';
 import { derInside, hex, latin1Text } from '../../../lib/index.ts';
-import { isSameName, nameConstraints, nameForms, namesOf } from './name-constraints.ts';
 
 /** Extensions that are evaluated. Any other critical extension makes a certificate unusable (RFC 5280 4.2). */
 const UNDERSTOOD: ReadonlySet<string> = new Set([
@@ -46,7 +51,7 @@ export function readCertificate(bytes: Uint8Array) {
   const named = (wanted: number) =>
     altNames.flatMap(({ tag, content }) => (tag === wanted ? [latin1Text(content)] : []));
   const authority = authorityIn(extensions);
-  const bounds = extensions.get(extensionIds.nameConstraints);
+  const constraints = nameConstraintsIn(extensions);
   return {
     node,
     der,
@@ -65,9 +70,10 @@ export function readCertificate(bytes: Uint8Array) {
       authority !== undefined && allowsKeyUsage(extensions, 'CertSign')
         ? (authority.pathLength ?? Number.POSITIVE_INFINITY)
         : undefined,
-    ...namesOf({ subject, extensions }),
+    ...constrainedNames({ subject, extensions }),
     isSelfIssued: isSameName(subject, issuer),
-    mayVouchFor: bounds === undefined ? () => true : nameConstraints(bounds.value),
+    mayVouchFor: (names: readonly CertificateName[]) =>
+      constraints === undefined || forbiddenName(constraints, names) === undefined,
     isSignedWeakly: isSignedWeakly(der),
     keyId: hex(subjectKeyIdIn(extensions) ?? new Uint8Array()),
     authorityKeyId: authorityKeyIdIn(extensions) ?? '',

@@ -1,12 +1,12 @@
 import type { X509Certificate } from 'node:crypto';
 import {
   allowsKeyUsage,
+  isSameName,
   isSignedBy,
   pemBlocks,
   readCertificate,
   readCrl,
 } from '../../../formats/x509/index.ts';
-import { isSameName } from './name-constraints.ts';
 
 interface Certificate {
   readonly node: X509Certificate;

@@ -1,12 +1,10 @@
+/** Checks the names of a certificate against an authority's constraints, both before signing and at a login. */
 import { domainToASCII } from 'node:url';
-import {
-  extensionIds,
-  isAddressIn,
-  nameParts,
-  type ReadCertificate,
-  readAttributes,
-} from '../../../formats/x509/index.ts';
-import { derInside, derValues, hex, latin1Text } from '../../../lib/index.ts';
+import { derInside, derValues, hex, isLike, latin1Text } from '../../lib/index.ts';
+import { addressText } from './alt-names.ts';
+import { readAttributes } from './distinguished-name.ts';
+import { extensionIds, nameParts } from './object-ids.ts';
+import type { ReadCertificate } from './read-certificate.ts';
 
 /** A name in a certificate (GeneralName, RFC 5280 4.2.1.6). Its tag says which form it has. */
 export interface CertificateName {
@@ -14,10 +12,23 @@ export interface CertificateName {
   readonly content: Uint8Array;
 }
 
+/** The names of one form at and below a base (RFC 5280 4.2.1.10). */
+export interface Subtree {
+  readonly tag: number;
+  readonly base: Uint8Array;
+  /** Its minimum and maximum distance in DER, which RFC 5280 forbids. */
+  readonly distances?: Uint8Array;
+}
+
+/** The names that an authority may issue for. */
+export interface NameConstraints {
+  readonly permitted: readonly Subtree[];
+  readonly excluded: readonly Subtree[];
+}
+
 /** The tags of the name forms. */
 export const nameForms = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87, directory: 0xa4 } as const;
 const OTHER_NAME = 0xa0;
-const PERMITTED = 0xa0;
 const EMAIL_ADDRESS = '1.2.840.113549.1.9.1';
 
 /**
@@ -25,7 +36,14 @@ const EMAIL_ADDRESS = '1.2.840.113549.1.9.1';
  * there is no DNS name, a common name that looks like a host counts as one, because it can give people access.
  * One that looks like a URI always counts as one, because both lead to the same entity.
  */
-export function namesOf({ subject, extensions }: Pick<ReadCertificate, 'subject' | 'extensions'>) {
+export function constrainedNames({
+  subject,
+  extensions,
+}: Pick<ReadCertificate, 'subject' | 'extensions'>): {
+  readonly names: readonly CertificateName[];
+  /** The common names that count as hosts or URIs, unless the certificate is an authority's. */
+  readonly impliedNames: readonly CertificateName[];
+} {
   const others = extensions.get(extensionIds.altNames);
   const names = others === undefined ? [] : derInside(others.value);
   const has = (tag: number) => names.some((name) => name.tag === tag);
@@ -50,32 +68,65 @@ export function namesOf({ subject, extensions }: Pick<ReadCertificate, 'subject'
   };
 }
 
+/** Returns the first name that the constraints forbid; undefined if there is none. @throws RangeError */
+export function forbiddenName(
+  { permitted, excluded }: NameConstraints,
+  names: readonly CertificateName[],
+): CertificateName | undefined {
+  return names.find((name) => {
+    const kind = kindOf(name);
+    const isOfKind = ({ tag, base }: Subtree) => kindOf({ tag, content: base }) === kind;
+    const inside = permitted.filter(isOfKind);
+    const outside = excluded.filter(isOfKind);
+    if (inside.length + outside.length === 0) return false;
+    const isWithin = forms.get(name.tag)?.(name.content);
+    // A name that cannot be compared may be excluded.
+    if (isWithin === undefined || [...inside, ...outside].some(({ distances }) => distances))
+      return true;
+    if (outside.some(({ base }) => isWithin(base) || mayBeTakenFor(name, text(base)))) return true;
+    return inside.length > 0 && !inside.some(({ base }) => isWithin(base));
+  });
+}
+
+/** Whether all names of a subtree are also in another one of the same form. */
+export function isSubtreeIn({ tag, base }: Subtree, outer: Uint8Array): boolean {
+  if (hex(base) === hex(outer)) return true;
+  if (tag === nameForms.ip) {
+    const half = base.length / 2;
+    const isNarrower = outer
+      .subarray(half)
+      .every((mask, at) => (mask & (base[half + at] ?? 0)) === mask);
+    return isNarrower && isAddressIn(base.subarray(0, half), outer);
+  }
+  const isDomainOnly = tag === nameForms.uri || (tag === nameForms.email && !base.includes(0x40));
+  if (isDomainOnly) return isHost(text(base), text(outer));
+  return forms.get(tag)?.(base)?.(outer) ?? false;
+}
+
+/** A name for messages. */
+export function describeName({ tag, content }: CertificateName): string {
+  if (tag === nameForms.directory) return 'its subject';
+  if (tag === nameForms.ip) return addressText(content);
+  return tag === OTHER_NAME ? 'its otherName' : latin1Text(content);
+}
+
 /**
- * Parses the extension that limits which names an authority may certify (RFC 5280 4.2.1.10).
- * @returns a function that checks the names of a certificate.
+ * Whether programs use a name for an excluded host, although RFC 5280 doesn't exclude it. They ignore a trailing dot,
+ * and match a wildcard with any label. For Go, the host of a mailbox or URI also excludes the hosts below it.
  */
-export function nameConstraints(value: Uint8Array) {
-  const subtrees = derInside(value).flatMap(({ tag, content }) =>
-    derValues(content).flatMap((subtree) => {
-      const [base, ...distances] = derValues(subtree.content);
-      if (base === undefined) return [];
-      // RFC 5280 forbids a minimum or maximum distance, but some programs write the default minimum of 0.
-      const isPlain = distances.every(({ whole }) => hex(whole) === '800100');
-      return [{ isPermitted: tag === PERMITTED, kind: kindOf(base), base: base.content, isPlain }];
-    }),
-  );
-  return (names: readonly CertificateName[]): boolean =>
-    names.every((name) => {
-      const kind = kindOf(name);
-      const own = subtrees.filter((subtree) => subtree.kind === kind);
-      if (own.length === 0) return true;
-      const isWithin = forms.get(name.tag)?.(name.content);
-      // A name that cannot be compared may be excluded.
-      if (isWithin === undefined || !own.every(({ isPlain }) => isPlain)) return false;
-      const permitted = own.filter(({ isPermitted }) => isPermitted);
-      if (own.some(({ isPermitted, base }) => !isPermitted && isWithin(base))) return false;
-      return permitted.length === 0 || permitted.some(({ base }) => isWithin(base));
-    });
+function mayBeTakenFor({ tag, content }: CertificateName, excluded: string): boolean {
+  const name = text(content);
+  const hosts: Readonly<Record<number, string | undefined>> = {
+    [nameForms.dns]: name,
+    [nameForms.email]: name.slice(name.lastIndexOf('@') + 1),
+    [nameForms.uri]: URI_HOST.exec(name)?.[1],
+  };
+  const host = hosts[tag]?.replace(/\.$/, '');
+  if (host === undefined) return false;
+  const label = excluded.slice(0, Math.max(0, excluded.indexOf('.')));
+  const [first = '', ...rest] = host.split('.');
+  const isCovered = label !== '' && isLike(first, label) && [label, ...rest].join('.') === excluded;
+  return isCovered || isDomain(host, excluded);
 }
 
 /** A constraint applies to the names of its form, and for an otherName only to those of its type. */
@@ -133,6 +184,15 @@ function mailboxForm(name: Uint8Array): ReturnType<Form> {
       ? local === wanted.local && host === wanted.host
       : isHost(host, wanted.host);
   };
+}
+
+/** Whether an IP address is within a name constraint, which is an address followed by its mask. */
+function isAddressIn(address: Uint8Array, base: Uint8Array): boolean {
+  if (base.length !== 2 * address.length) return false;
+  return address.every((byte, at) => {
+    const mask = base[address.length + at] ?? 0;
+    return (byte & mask) === ((base[at] ?? 0) & mask);
+  });
 }
 
 function directoryForm(name: Uint8Array): ReturnType<Form> {

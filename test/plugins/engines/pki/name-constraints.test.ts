@@ -1,0 +1,36 @@
+import { X509Certificate } from 'node:crypto';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { chainTo } from '../../../../src/plugins/auth/cert/chain.ts';
+import { certificateReader } from '../../../../src/server/cluster/certificates/certificate-reader.ts';
+import { type PkiVault, startPki } from './pki-fixture.ts';
+
+let pki: PkiVault;
+
+beforeAll(async () => {
+  pki = await startPki();
+  await pki.data('POST pki/roles/any', {
+    allow_any_name: true,
+    allowed_uri_sans: '*',
+    key_type: 'ec',
+  });
+});
+afterAll(() => pki[Symbol.asyncDispose]());
+
+const read = (pem: string) => certificateReader.certificate(new X509Certificate(pem).raw);
+const uri = { uri_sans: 'spiffe://a.example.com/x' };
+
+// biome-ignore format: rows of values
+it.each([
+  [{ permitted_uri_domains: 'example.com' }, uri, false],
+  [{ permitted_uri_domains: '.example.com' }, uri, true],
+  [{ excluded_uri_domains: 'example.com' }, uri, false],
+  [{ permitted_email_addresses: 'example.com' }, { alt_names: 'ana@a.example.com' }, false],
+  [{ excluded_dns_domains: 'a.example.com' }, { alt_names: '*.example.com' }, false],
+  [{ permitted_dns_domains: 'example.com' }, { common_name: 'example.org', exclude_cn_from_sans: true }, false],
+])('a CA with %o issues for %o only if a login accepts it: %s', async (limits, names, isIssued) => {
+  const root = await pki.data('POST pki/root/generate/internal', { common_name: 'A CA', key_type: 'ec', ...limits });
+  const { json } = await pki.ask(`POST pki/issuer/${root.issuer_id}/issue/any`, { common_name: 'web', ttl: '1h', ...names });
+  if (!isIssued) return expect(json.errors[0]).toContain('name constraints of the issuer');
+  const client = await read(json.data.certificate);
+  expect(chainTo([await read(root.certificate)], client, [], client.notAfterMs - 1)).toHaveLength(2);
+});
