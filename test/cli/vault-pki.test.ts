@@ -31,7 +31,7 @@ it('"vault pki issue" creates an intermediate authority, and the other commands 
   expect([made.status, made.err]).toEqual([0, '']);
   expect(made.out).toMatch(/issuer_name +web/);
   // The parent has no key in this mount.
-  expect(await pki.data('GET below/issuer/root/crl')).toEqual({ crl: '' });
+  expect(await pki.refusal('GET below/issuer/root/crl')).toContain('lacks its key');
   expect(await vault('pki health-check below')).toMatchObject({ status: 2, err: '' });
   const listed = await vault('pki list-intermediates pki/issuer/default below');
   expect(listed.out.match(/below\/issuer\/\S+ +true/g)).toHaveLength(2);

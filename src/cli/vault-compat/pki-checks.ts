@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { http } from '../../lib/wire/index.ts';
 import { parseCount, parseDuration } from '../input/durations.ts';
-import { required } from './failures.ts';
+import { Refused, required } from './failures.ts';
 
 export interface Finding {
   readonly status: 'ok' | 'informational' | 'warning' | 'critical';
@@ -83,12 +83,15 @@ async function* checkIssuers(read: Read, setting: Lookup): AsyncIterable<Finding
 
 async function* checkCrls(read: Read, setting: Lookup): AsyncIterable<Finding> {
   const { pemBlocks, readCrl } = await import('../../formats/x509/index.ts');
-  const { keys = [], key_info } = (await read<http.List>('issuers?list=true')) ?? {};
-  // An issuer without a key signs no CRL. Vault's server would answer with an error.
-  for (const id of keys.filter((one) => key_info?.[one]?.['key_id'] !== '')) {
+  const { keys = [] } = (await read<http.List>('issuers?list=true')) ?? {};
+  for (const id of keys) {
     for (const [kind, path] of Object.entries({ crl: 'crl', delta_crl: 'crl/delta' })) {
       const endpoint = `issuer/${id}/${path}`;
-      const data = await read<{ crl?: string }>(endpoint);
+      const data = await read<{ crl?: string }>(endpoint).catch((error: unknown) => {
+        // An issuer has no CRL if it lacks its key, or may not sign one.
+        if (!(error instanceof Refused) || !error.message.includes('unable to find')) throw error;
+        return undefined;
+      });
       const [block] = pemBlocks(data?.crl ?? '');
       if (block === undefined) continue;
       const { thisUpdateMs, nextUpdateMs } = readCrl(block.der);

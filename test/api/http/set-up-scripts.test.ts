@@ -25,17 +25,17 @@ it('a second SSH CA is refused, and the first one stays', async () => {
   expect((await http.ask('GET /v1/ssh/config/ca')).json.data).toEqual(first.data);
 });
 
-it("an issuer without a key has an empty CRL, except for requests like those of Vault's health check", async () => {
+it('the CRL of an issuer without a key is an error, never an empty text', async () => {
   const root = await post('pki/root/generate/internal', { common_name: 'Root', key_type: 'ec' });
   await post('sys/mounts/below', { type: 'pki' });
   const { json } = await post('below/issuers/import/cert', {
     pem_bundle: root.json.data.certificate,
   });
   const line = `GET /v1/below/issuer/${json.data.imported_issuers[0]}/crl`;
-  const hvac = { 'x-vault-request': 'true', 'x-vault-token': '' };
-  expect((await http.ask(line, undefined, hvac)).json.data).toEqual({ crl: '' });
-  const refused = await http.ask(line, undefined, { ...hvac, 'user-agent': 'Go-http-client/1.1' });
-  expect([refused.status, refused.text]).toEqual([400, expect.stringContaining('unable to find')]);
+  for (const form of ['', '/delta', '/pem', '/der']) {
+    const { status, text } = await http.ask(`${line}${form}`);
+    expect([status, text]).toEqual([400, expect.stringContaining('unable to find')]);
+  }
 });
 
 it.each([
@@ -91,13 +91,12 @@ it('an exception from a denial of all names needs both spellings of a slash', as
   expect((await post('identity/group/name/other/devs', {}, token)).status).toBe(403);
 });
 
-it("an issuer with a key but no CRL is no error for Vault's Go library", async () => {
+it('an issuer with a key has a CRL as soon as delta lists are enabled', async () => {
   await post('sys/mounts/keyed', { type: 'pki' });
   const root = await post('keyed/root/generate/internal', { common_name: 'Root', key_type: 'ec' });
   await post('keyed/config/crl', { auto_rebuild: true, enable_delta: true });
   const line = `GET /v1/keyed/issuer/${root.json.data.issuer_id}/crl/delta`;
-  const headers = { 'x-vault-request': 'true', 'user-agent': 'Go-http-client/1.1' };
-  expect((await http.ask(line, undefined, headers)).json.data).toEqual({ crl: '' });
+  expect((await http.ask(line)).json.data.crl).toContain('BEGIN X509 CRL');
 });
 
 it('creating a KMIP scope returns no body', async () => {

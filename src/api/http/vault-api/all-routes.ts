@@ -10,7 +10,6 @@ import { haRoutes } from './cluster.ts';
 import { controlGroupRoutes } from './control-groups.ts';
 import { externalMountRoutes } from './external-mounts.ts';
 import { identityRoutes } from './identity.ts';
-import { issuerCrlRoutes } from './issuer-crls.ts';
 import { kvRoutes } from './kv.ts';
 import { kvPathHints } from './kv-path-hints.ts';
 import { leaseRoutes } from './leases.ts';
@@ -54,7 +53,6 @@ export function allRoutes(
     ...providerRoutes(format),
     ...activityRoutes,
     ...mfaRoutes,
-    ...issuerCrlRoutes,
     ...declaredRoutes(operations.values()).map(withoutUnsetKeyFields),
     ...kvPathHints,
     ...externalMountRoutes,

@@ -123,7 +123,7 @@ export interface NewIssuer {
 }
 
 /**
- * Stores an authority's certificate unless the mount has it. The first one becomes the default.
+ * Stores an authority's certificate unless the mount has it. The first one with a key becomes the default.
  * @throws StrongroomError `request.invalid`
  */
 export async function putIssuer(
@@ -150,12 +150,30 @@ export async function putIssuer(
     crlSignature: signature,
   };
   writeRecord(at, 'issuer', [id], record);
-  const config = issuersConfig.current(at);
-  if (config.defaultId === '' || config.followsLatest)
-    issuersConfig.save(at, { ...config, defaultId: id });
+  if (key !== undefined) fillDefault(at, id);
   await linkChains(at);
   scheduleCrl(at, record.crlId, at.nowMs, id);
   return { id, isNew: true };
+}
+
+function fillDefault(at: WriteIn, id: string): void {
+  const config = issuersConfig.current(at);
+  if (config.defaultId === '') issuersConfig.save(at, { ...config, defaultId: id });
+}
+
+/**
+ * Makes the latest issuer the default, if the mount is set to that. Of those that were added together, only one may have
+ * a key, because the order of a bundle doesn't say which is meant.
+ * @returns warnings.
+ */
+export function followLatest(at: WriteIn, addedIds: readonly string[]): readonly string[] {
+  const config = issuersConfig.current(at);
+  const [id, ...more] = addedIds.filter((one) => readIssuer(at, one)?.record.keyId !== undefined);
+  if (!config.followsLatest || id === undefined) return [];
+  if (more.length > 0)
+    return ['Several new issuers have a key: choose the default at config/issuers'];
+  issuersConfig.save(at, { ...config, defaultId: id });
+  return [];
 }
 
 /** Derives the id of an issuer's revocation list from its name and key, so that equal issuers share a list. */
@@ -172,6 +190,7 @@ export async function adoptKey(
   for (const { id, record, certificate } of await allIssuers(at)) {
     if (record.keyId !== undefined || !equalBytes(certificate.publicKey, publicKey)) continue;
     writeRecord(at, 'issuer', [id], { ...record, keyId });
+    fillDefault(at, id);
     scheduleCrl(at, record.crlId, at.nowMs, keyId);
   }
 }

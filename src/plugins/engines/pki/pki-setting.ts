@@ -14,7 +14,10 @@ const text = (about: string) => ({ type: 'string', max: 512, about }) as const;
 
 export const issuersFields = {
   default: text('The default issuer: its id or name'),
-  defaultFollowsLatestIssuer: { type: 'bool', about: 'New issuers become the default' },
+  defaultFollowsLatestIssuer: {
+    type: 'bool',
+    about: 'A new issuer with a key becomes the default',
+  },
 } as const satisfies MessageSpec;
 export const keysFields = { default: text('The default key: its id or name') } as const;
 

@@ -25,7 +25,7 @@ export const OF_SERVERS: readonly Known[] = [
   ['More fields', /^(?:token|lease) lookup/, /^\+ (?:issue_time|renewable|path) /],
   ['More fields', /^list -detailed pki/, /is_default|true \| root/],
   ["Roles have OpenBao's fields", /^patch/, /serial_number_source|^\+ (?:allow|not_)/],
-  ['Released: by name, an issuer without a key has an empty CRL', /root\/crl$/, /^- (?:exit 2|Code: 500)|^\+ (?:exit 0|Key|crl)/],
+  ['A missing CRL is no error of the server', /root\/crl$/, /^- Code: 500|^\+ Code: 400/],
   ['Each server has its own plug-ins', /^plugin list/, /\+builtin|RANDOM|>(?:database|details)\[\]/],
   ['Nodes have names and regions', /^operator members/, /hostname|ADDRESS \| true/],
   ['The current month is counted', /^operator usage/, /\| \d+$|^- >(?:data>(?:total|months|by_namespace)|warnings)/],

@@ -30,7 +30,8 @@ it.each([
 ])('a CA with %o issues for %o only if a login accepts it: %s', async (limits, names, isIssued) => {
   const root = await pki.data('POST pki/root/generate/internal', { common_name: 'A CA', key_type: 'ec', ...limits });
   const { json } = await pki.ask(`POST pki/issuer/${root.issuer_id}/issue/any`, { common_name: 'web', ttl: '1h', ...names });
-  if (!isIssued) return expect(json.errors[0]).toContain('name constraints of the issuer');
+  expect(/name constraints of the issuer/.test(json.errors)).toBe(!isIssued);
+  if (!isIssued) return;
   const client = await read(json.data.certificate);
   expect(chainTo([await read(root.certificate)], client, [], client.notAfterMs - 1)).toHaveLength(2);
 });

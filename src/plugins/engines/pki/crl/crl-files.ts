@@ -47,10 +47,10 @@ export class CrlFiles {
   }
 }
 
-/** Finds a stored list. Without delta lists, the complete one serves as both, because clients request both. */
+/** Finds a stored list. Without a delta list, the complete one serves as both, because clients request both. */
 function listOf(at: ReadIn, crlId: string, kind: 'complete' | 'delta'): SignedList | undefined {
   const { complete, delta } = readCrlState(at, crlId);
-  return kind === 'complete' || !crlConfig.current(at).enableDelta ? complete : delta;
+  return kind === 'complete' || !crlConfig.current(at).enableDelta ? complete : (delta ?? complete);
 }
 
 /** How many parts of a revocation list are read before other work gets a turn on the event loop. */

@@ -5,6 +5,7 @@ import {
   type ProcedureContext,
   type RecordKind,
 } from '../../../../vault/index.ts';
+import { allIssuers } from '../issuers.ts';
 import type { WriteIn } from '../mount-records.ts';
 import { someNames } from '../mount-records.ts';
 import { kinds } from '../records.ts';
@@ -55,6 +56,16 @@ export function continueCrlAfter(
   scheduleCrl(c, crlId, c.nowMs, `restore ${c.nowMs}`);
 }
 
+/** Builds the first revocation list of each issuer that can now sign one, so that clients never find none. */
+export async function createMissingCrls(c: ProcedureContext): Promise<void> {
+  const crlIds = await asDuty(c, c.mount).transact(async (storage) => {
+    const at = { storage, mount: c.mount };
+    const withKey = (await allIssuers(at)).filter(({ record }) => record.keyId !== undefined);
+    return withKey.map(({ record }) => record.crlId).filter((id) => !readCrlState(at, id).complete);
+  });
+  for (const crlId of new Set(crlIds)) await refreshCrl(c, crlId);
+}
+
 /** The size of the longest revocation list that is rebuilt during a request, which takes a few milliseconds. */
 const SHORT_BYTES = 16 * 1024;
 /** The most pending revocations that a request adds to a revocation list itself. */
@@ -62,15 +73,16 @@ const FEW = 32;
 
 /**
  * Rebuilds a short revocation list at once, so that a revocation is visible right after the request. The background job
- * does it instead if `autoRebuild` is on, the list is long, many revocations are pending, or the issuer does not answer.
+ * does it instead if `autoRebuild` renews it, it is long, many revocations are pending, or the issuer does not answer.
  */
 export async function refreshCrl(c: ProcedureContext, crlId: string): Promise<void> {
   const crl = asDuty(c, c.mount);
   try {
     const isShort = await crl.transact(async (storage) => {
       const at = { storage, mount: c.mount };
-      if (crlConfig.current(at).autoRebuild || readCrlState(at, crlId).series.bytes > SHORT_BYTES)
-        return false;
+      const { complete, series } = readCrlState(at, crlId);
+      const isScheduled = crlConfig.current(at).autoRebuild && complete !== undefined;
+      if (isScheduled || series.bytes > SHORT_BYTES) return false;
       return (await someNames(at, 'crlNews', [crlId], FEW)).length < FEW;
     });
     if (isShort) await buildCrl(crl, crlId);

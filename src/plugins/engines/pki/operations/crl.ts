@@ -1,3 +1,4 @@
+import type { StrongroomError } from '../../../../lib/index.ts';
 import {
   asDuty,
   defineOperation,
@@ -14,6 +15,7 @@ import { allIssuers, requireIssuer } from '../issuers.ts';
 import { issuerRef, mount } from '../messages.ts';
 import { type WriteIn } from '../mount-records.ts';
 import { issuersConfig } from '../pki-setting.ts';
+import type { IssuerRecord } from '../records.ts';
 
 export const readCrlConfig = crlConfig.show('Shows the settings for revocation lists');
 
@@ -121,11 +123,12 @@ export function readCrlFile(files: CrlFiles): Operation {
           throw failure('pki.not-found', 'Cannot find the file: this CRL format is unknown');
         const isDefault = request.issuerRef === '' || request.issuerRef === 'default';
         if (isDefault && issuersConfig.current(c).defaultId === '') return {};
-        const { crlId } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer').record;
+        const { record } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer');
         const kind = form.isDelta ? 'delta' : 'complete';
         const file = await (form.isPem
-          ? files.readPem(c, crlId, kind)
-          : files.read(c, crlId, kind));
+          ? files.readPem(c, record.crlId, kind)
+          : files.read(c, record.crlId, kind));
+        if (file === undefined && request.issuerRef !== '') throw noCrl(record);
         if (file === undefined) return {};
         return {
           type: form.isPem ? 'application/x-pem-file' : 'application/pkix-crl',
@@ -134,6 +137,14 @@ export function readCrlFile(files: CrlFiles): Operation {
       },
     },
   });
+}
+
+/** `vault pki health-check` skips an issuer only after an error that says "unable to find". */
+function noCrl({ keyId, usages }: IssuerRecord): StrongroomError {
+  const why = usages.includes('crl-signing') ? 'none has been built yet' : 'it may not sign one';
+  return refused(
+    `unable to find a CRL of this issuer: ${keyId === undefined ? 'the mount lacks its key' : why}`,
+  );
 }
 
 /** The revocation list as a field of a JSON response, as in Vault's API for issuers. */
@@ -153,19 +164,15 @@ export const getCrl = (files: CrlFiles): readonly Operation[] =>
       request: { mount, issuerRef },
       response: {
         revision,
-        crl: { type: 'string', about: 'In PEM; empty: there is none' },
-        lacksKey: {
-          type: 'bool',
-          httpName: [],
-          about: 'Whether the mount lacks the key of the issuer',
-        },
+        crl: { type: 'string', about: 'In PEM' },
       },
       run: {
         kind: 'read',
         async handle(c, request) {
-          const { crlId, keyId } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer').record;
-          const crl = (await files.readPem(c, crlId, kind))?.toString('latin1') ?? '';
-          return { crl, lacksKey: keyId === undefined };
+          const { record } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer');
+          const crl = await files.readPem(c, record.crlId, kind);
+          if (crl === undefined) throw noCrl(record);
+          return { crl: crl.toString('latin1') };
         },
       },
     }),

@@ -10,10 +10,10 @@ import { defineOperation, type Operation, revision } from '../../../../vault/ind
 import { authorityLife, authorityNames, ofAuthority } from '../authority-certificate.ts';
 import { authorityKey } from '../authority-key.ts';
 import { uninheritedLimits } from '../authority-limits.ts';
-import { refreshCrl } from '../crl/crl-job.ts';
+import { createMissingCrls } from '../crl/crl-job.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { storeCertificate } from '../issue-certificate.ts';
-import { crlIdOf, findIssuer, putIssuer } from '../issuers.ts';
+import { crlIdOf, findIssuer, followLatest, putIssuer } from '../issuers.ts';
 import { inForm, requireForm, withKey } from '../key-text.ts';
 import { readKey } from '../keys.ts';
 import {
@@ -126,6 +126,7 @@ export const generateRoot: Operation = defineOperation({
             certificate: read,
             signature: algorithmOf(key.type, signature).name,
           });
+          followLatest(at, [id]);
           storeCertificate(at, serial, {
             certificate: certificate.toString('base64'),
             crlId: crlIdOf(read),
@@ -135,7 +136,7 @@ export const generateRoot: Operation = defineOperation({
         },
         { answer: (response) => response },
       );
-      await refreshCrl(c, crlIdOf(readCertificate(certificate)));
+      await createMissingCrls(c);
       return result;
     },
   },

@@ -1,7 +1,8 @@
 import { defineOperation, type Operation, revision } from '../../../../vault/index.ts';
+import { createMissingCrls } from '../crl/crl-job.ts';
 import { refused } from '../errors.ts';
 import { readBundle, storeBundle } from '../import-bundle.ts';
-import { type Issuer, requireIssuer } from '../issuers.ts';
+import { followLatest, type Issuer, requireIssuer } from '../issuers.ts';
 import { mount, sentPem, warnings } from '../messages.ts';
 
 const texts = (about: string) => ({ type: { list: 'string' }, httpUnset: 'null', about }) as const;
@@ -50,13 +51,17 @@ function importing(
             const stored = await storeBundle(at, bundle);
             return {
               ...stored,
-              warnings: stored.importedIssuers.flatMap((id) =>
-                warningsOf(requireIssuer(at, id), c.nowMs),
-              ),
+              warnings: [
+                ...stored.importedIssuers.flatMap((id) =>
+                  warningsOf(requireIssuer(at, id), c.nowMs),
+                ),
+                ...followLatest(at, stored.importedIssuers),
+              ],
             };
           },
           { answer: (result) => result },
         );
+        await createMissingCrls(c);
         return result;
       },
     },

@@ -10,6 +10,7 @@ import {
   revision,
 } from '../../../../vault/index.ts';
 import { authorityKey } from '../authority-key.ts';
+import { createMissingCrls } from '../crl/crl-job.ts';
 import { refused } from '../errors.ts';
 import { importKey } from '../import-bundle.ts';
 import { adoptKey, allIssuers } from '../issuers.ts';
@@ -196,6 +197,7 @@ export const keyOperations: readonly Operation[] = [
           },
           { answer: (response) => response },
         );
+        await createMissingCrls(c);
         return result;
       },
     },

@@ -61,6 +61,10 @@ export const settingOperations: readonly Operation[] = [
         throw refused(`unable to find PKI issuer for reference: ${wanted.default}`);
       return { defaultId: id, followsLatest: wanted.defaultFollowsLatestIssuer };
     },
+    warnings: (c, { defaultId }) =>
+      findIssuer(c, defaultId)?.record.keyId === undefined
+        ? ['The default issuer cannot sign certificates or CRLs, because the mount lacks its key']
+        : [],
   }),
   keysConfig.show('Shows the default key'),
   keysConfig.put({
