@@ -1,5 +1,11 @@
-import { isIP, SocketAddress } from 'node:net';
-import { derInside, derValues, latin1Text, utf8Bytes } from '../../lib/index.ts';
+import {
+  addressText,
+  derInside,
+  derValues,
+  latin1Text,
+  readAddress,
+  utf8Bytes,
+} from '../../lib/index.ts';
 import { der, explicit, implicit, objectId, sequence, tags } from './der-writer.ts';
 import { utf8Name } from './distinguished-name.ts';
 import { dottedId } from './object-ids.ts';
@@ -73,20 +79,9 @@ function asciiText(bytes: Uint8Array): string {
   return text;
 }
 
+/** @throws RangeError */
 export function addressBytes(address: string): Uint8Array {
-  if (isIP(address) === 4) return Uint8Array.from(address.split('.'), Number);
-  // The URL parser normalizes the address: at most one "::", and no dots except in an IPv4 address.
-  const [head = '', tail] = new URL(`http://[${address}]`).hostname.slice(1, -1).split('::');
-  const groups = (text: string) => (text === '' ? [] : text.split(':'));
-  const [first, last] = [groups(head), groups(tail ?? '')];
-  const zeros = Array.from({ length: 8 - first.length - last.length }, () => '0');
-  const all = [...first, ...zeros, ...last].map((group) => Number.parseInt(group, 16));
-  return Uint8Array.from(all.flatMap((group) => [group >> 8, group & 0xff]));
-}
-
-export function addressText(bytes: Uint8Array): string {
-  if (bytes.length === 4) return bytes.join('.');
-  if (bytes.length !== 16) throw new RangeError('An address has neither 4 nor 16 bytes');
-  const groups = Buffer.from(bytes).toString('hex').match(/.{4}/g) ?? [];
-  return new SocketAddress({ address: groups.join(':'), family: 'ipv6' }).address;
+  const bytes = readAddress(address);
+  if (bytes === undefined) throw new RangeError(`${JSON.stringify(address)} is not an IP address`);
+  return bytes;
 }

@@ -1,7 +1,6 @@
 /** Checks the names of a certificate against an authority's constraints, both before signing and at a login. */
 import { domainToASCII } from 'node:url';
-import { derInside, derValues, hex, isLike, latin1Text } from '../../lib/index.ts';
-import { addressText } from './alt-names.ts';
+import { addressText, derInside, derValues, hex, isLike, latin1Text } from '../../lib/index.ts';
 import { readAttributes } from './distinguished-name.ts';
 import { extensionIds, nameParts } from './object-ids.ts';
 import type { ReadCertificate } from './read-certificate.ts';

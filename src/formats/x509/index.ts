@@ -1,7 +1,6 @@
 export {
   type AltNames,
   addressBytes,
-  addressText,
   dnsName,
   ipName,
   noAltNames,

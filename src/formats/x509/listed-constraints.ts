@@ -1,4 +1,4 @@
-import { invalidRequest } from '../../lib/index.ts';
+import { asciiHost, invalidRequest } from '../../lib/index.ts';
 import type { NameConstraints } from './constrained-names.ts';
 import { subtreesOf } from './name-constraints.ts';
 
@@ -6,7 +6,7 @@ type Side = keyof NameConstraints;
 type Kind = 'DnsDomains' | 'IpRanges' | 'EmailAddresses' | 'UriDomains';
 type ListedConstraints = Readonly<Record<`${Side}${Kind}`, readonly string[]>>;
 
-const DOMAIN = /^\.?[\w-]+(?:\.[\w-]+)*$/;
+const DOMAIN = /^[\w-]+(?:\.[\w-]+)*$/;
 const MAILBOX = /^[!-?A-~]+@(?!\.)/;
 
 /** Parses name constraints from lists of texts. @throws StrongroomError `request.invalid` */
@@ -21,7 +21,7 @@ export function listedConstraints(lists: ListedConstraints): NameConstraints {
       ...uri,
       ...email.map((one) => one.replace(MAILBOX, '')),
     ];
-    if (!domains.every((one) => DOMAIN.test(one)))
+    if (!domains.every((one) => DOMAIN.test(asciiHost(one.replace(/^\./, '')))))
       throw new RangeError('a domain has the form example.com or .example.com');
     return subtreesOf({ dns, email, uri, ip: lists[`${side}IpRanges`] });
   };

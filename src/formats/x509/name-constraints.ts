@@ -1,4 +1,4 @@
-import { derInside, derValues, hex, isNetwork } from '../../lib/index.ts';
+import { asciiHost, derInside, derValues, hex, readNetwork } from '../../lib/index.ts';
 import { addressBytes } from './alt-names.ts';
 import { isSubtreeIn, type NameConstraints, nameForms, type Subtree } from './constrained-names.ts';
 import { der, explicit, sequence } from './der-writer.ts';
@@ -36,17 +36,26 @@ export function subtreesOf(
   return KINDS.flatMap((kind) =>
     (names[kind] ?? []).map((name) => ({
       tag: nameForms[kind],
-      base: kind === 'ip' ? networkBytes(name) : Buffer.from(name, 'latin1'),
+      base: kind === 'ip' ? networkBytes(name) : domainBytes(name),
     })),
   );
 }
 
-function networkBytes(network: string): Uint8Array {
-  if (!isNetwork(network)) throw new RangeError('a network has the form 10.0.0.0/8');
-  const [text = '', prefix = '128'] = network.split('/');
-  const address = addressBytes(text);
+/** Encodes a domain or mailbox. Certificates have other alphabets in their DNS form, and so do constraints (RFC 5280 7.2). */
+function domainBytes(name: string): Uint8Array {
+  const [, start = '', domain = ''] = /^(.*@|\.?)(.*)$/s.exec(name) ?? [];
+  const ascii = asciiHost(domain);
+  if (!/^[!-~]*$/.test(start) || (ascii === '' && domain !== ''))
+    throw new RangeError(`${JSON.stringify(name)} cannot be written in ASCII`);
+  return Buffer.from(start + ascii);
+}
+
+function networkBytes(text: string): Uint8Array {
+  const network = readNetwork(text);
+  if (network === undefined) throw new RangeError('a network has the form 10.0.0.0/8');
+  const address = addressBytes(network.address);
   if (text.includes(':') && address.length === 4) throw new RangeError('write IPv4 with dots only');
-  const mask = address.map((_, at) => 0xff00 >> Math.min(8, Math.max(0, Number(prefix) - 8 * at)));
+  const mask = address.map((_, at) => 0xff00 >> Math.min(8, Math.max(0, network.bits - 8 * at)));
   return Buffer.concat([address.map((byte, at) => byte & (mask[at] ?? 0)), mask]);
 }
 

@@ -1,7 +1,12 @@
 import { isIP } from 'node:net';
-import { domainToASCII } from 'node:url';
 import type { AltNames, OtherName } from '../../../formats/x509/index.ts';
-import { invalidRequest, isLike, Networks, StrongroomError } from '../../../lib/index.ts';
+import {
+  invalidRequest,
+  isLike,
+  Networks,
+  readHostName,
+  StrongroomError,
+} from '../../../lib/index.ts';
 import { filledTemplate, type ProcedureContext } from '../../../vault/index.ts';
 import type { Role } from './role-fields.ts';
 
@@ -46,10 +51,10 @@ export function allowNames(role: Role, wanted: WantedNames, requester: Requester
   const isAddress = (name: string) => isIP(name) !== 0;
   const isEmail = (name: string) => name.includes('@');
   // Only a common name may be free text. It is then left out of the alternative names.
-  const dns = [...inSans.filter((name) => hostOf(name) !== undefined), ...altNames.dns]
+  const dns = [...inSans.filter((name) => readHostName(name) !== undefined), ...altNames.dns]
     .filter((name) => !isAddress(name))
     .map((name) => {
-      const host = hostOf(name);
+      const host = readHostName(name);
       if (host !== undefined && domains.allow(host)) return host;
       throw refused(`host name ${quotedName(name)}`);
     });
@@ -78,33 +83,16 @@ function isCommonNameAllowed(role: Role, name: string, domains: Domains): boolea
   if (kinds.length === 1 && kinds[0] === 'disabled') return true;
   const isEmail = name.includes('@');
   if (kinds.length > 0 && !kinds.includes(isEmail ? 'email' : 'hostname')) return false;
-  const known = isEmail ? emailOf(name) : isIP(name) === 0 ? hostOf(name) : name;
+  const known = isEmail ? emailOf(name) : isIP(name) === 0 ? readHostName(name) : name;
   if (known !== undefined) return domains.allow(known);
   // A common name with free text is harmless, because no program accepts it as a host name.
   return !role.enforceHostnames && !name.includes('*') && domains.allow(name.toLowerCase());
 }
 
-const LABEL = /^(?!-)[a-z0-9-]{1,63}(?<!-)$/;
-/** Matches a label with one "*", which is only allowed as the leftmost label (RFC 6125 6.4.3). */
-const WILDCARD_LABEL = /^(?!-)[a-z0-9-]*\*[a-z0-9-]*(?<!-)$/;
-
-/** Normalizes a host name; undefined if it is invalid. */
-export function hostOf(name: string): string | undefined {
-  // The name is validated after its conversion to ASCII, because other alphabets may be mapped to any ASCII text.
-  const ascii = /^[\x21-\x7e]*$/.test(name) ? name.toLowerCase() : domainToASCII(name);
-  const [first = '', ...rest] = ascii.split('.');
-  const isWhole = ascii !== '' && ascii.length <= 253;
-  const isFirst = LABEL.test(first) || WILDCARD_LABEL.test(first);
-  // Programs treat a name that ends in a number as an IP address (URL standard, "ends in a number").
-  const isNumber = /^(?:\d+|0x[0-9a-f]*)$/.test(rest.at(-1) ?? first);
-  const isHost = isWhole && isFirst && !isNumber && rest.every((label) => LABEL.test(label));
-  return isHost ? ascii : undefined;
-}
-
 /** Normalizes the host of an e-mail address; undefined if the address is invalid. */
 function emailOf(name: string): string | undefined {
   const [user = '', domain = '', ...more] = name.split('@');
-  const host = hostOf(domain);
+  const host = readHostName(domain);
   const isUser = /^[\w.!#$%&'*+/=?^`{|}~-]{1,64}$/.test(user);
   return isUser && more.length === 0 && host !== undefined && !host.includes('*')
     ? `${user}@${host}`

@@ -2,7 +2,6 @@
 // signatures cover the exact bytes that the HSM signs. Screens and papers describe it from those bytes.
 
 import {
-  addressText,
   allowsKeyUsage,
   authorityIn,
   dottedId,
@@ -21,7 +20,14 @@ import {
   required,
   tags,
 } from '../../../formats/x509/index.ts';
-import { derInside, derValues, equalBytes, hex, latin1Text } from '../../../lib/index.ts';
+import {
+  addressText,
+  derInside,
+  derValues,
+  equalBytes,
+  hex,
+  latin1Text,
+} from '../../../lib/index.ts';
 import { sha256Hex } from './canonical.ts';
 import { revocationReasons } from './draft-terms.ts';
 import type { Draft, Fact } from './evidence.ts';

@@ -23,6 +23,9 @@ const uri = { uri_sans: 'spiffe://a.example.com/x' };
 it.each([
   [{ permitted_uri_domains: 'example.com' }, uri, false],
   [{ permitted_uri_domains: '.example.com' }, uri, true],
+  [{ permitted_dns_domains: 'пример.example' }, { common_name: 'www.Пример.example' }, true],
+  [{ excluded_dns_domains: '.пример.example' }, { common_name: 'www.пример.example' }, false],
+  [{ permitted_email_addresses: 'ana@пример.example' }, { alt_names: 'ana@пример.example' }, true],
   [{ excluded_uri_domains: 'example.com' }, uri, false],
   [{ permitted_email_addresses: 'example.com' }, { alt_names: 'ana@a.example.com' }, false],
   [{ excluded_dns_domains: 'a.example.com' }, { alt_names: '*.example.com' }, false],

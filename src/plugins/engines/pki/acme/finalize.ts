@@ -14,7 +14,6 @@ import { planCertificate } from '../plan-certificate.ts';
 import type { Role } from '../role-fields.ts';
 import { newSerial } from '../serial-number.ts';
 import { extendAccount } from './accounts.ts';
-import { plainAddress } from './identifiers.ts';
 import {
   holderOf,
   type KnownOrder,
@@ -110,7 +109,7 @@ function namesFor(request: ReadRequest, { order }: KnownOrder, role: Role): Want
   const ordered = order.identifiers.map(({ value }) => value);
   const requested = new Set([
     ...altNames.dns.map((name) => name.toLowerCase()),
-    ...altNames.ips.map(plainAddress),
+    ...altNames.ips,
     ...(commonName === '' ? [] : [commonName.toLowerCase()]),
   ]);
   const isSame = requested.size === ordered.length && ordered.every((name) => requested.has(name));

@@ -1,4 +1,4 @@
-import { isIP, SocketAddress } from 'node:net';
+import { addressText, readAddress } from '../../../../lib/index.ts';
 import type { Identifier } from './acme-records.ts';
 import { AcmeProblem, malformed } from './problem.ts';
 
@@ -24,19 +24,13 @@ function identifierOf({ type, value }: Readonly<Record<string, unknown>>): Ident
     throw new AcmeProblem('unsupportedIdentifier', 'Identifiers are of type "dns" or "ip"');
   if (typeof value !== 'string') throw malformed('An identifier has no value');
   if (type === 'ip') {
-    if (isIP(value) === 0 || value.includes('%'))
-      throw malformed('An identifier of type "ip" is not an IP address');
-    return { type, value: plainAddress(value) };
+    const address = readAddress(value);
+    if (address === undefined) throw malformed('An identifier of type "ip" is not an IP address');
+    return { type, value: addressText(address) };
   }
   const host = value.toLowerCase();
   // IP addresses such as "127.0.0.1" look like host names, but need the type "ip".
   if (host.length > 253 || !HOST.test(host) || /(?:^|\.)\d+$/.test(host))
     throw malformed('An identifier of type "dns" is not a host name in ASCII without a final dot');
   return { type, value: host };
-}
-
-/** Normalizes an IP address. */
-export function plainAddress(address: string): string {
-  const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
-  return new SocketAddress({ address, family }).address;
 }
