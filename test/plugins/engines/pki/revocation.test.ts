@@ -138,7 +138,7 @@ it.each(['issuers/import/bundle', 'keys/import'])(
     // The leader has tried to update the list, but no authority can sign it.
     const fromMs = pki.vault.clock.nowMs;
     await pki.until(() => pki.vault.clock.nowMs > fromMs + 5000);
-    expect(await status()).toBe(204);
+    expect(await status()).toBe(400);
     await pki.data(`POST pki/${path}`, { pem_bundle: /[^]*END PRIVATE KEY-----/.exec(made)?.[0] });
     await pki.until(async () => (await status()) === 200);
   },
