@@ -87,6 +87,11 @@ export const BREAKS: readonly Break[] = [
     step: "`kv restore` uploads the backup, and needs the command of the leader's release",
     what: /[rR]estoreSecrets|\bCluster(?:RestoredSecret|KeyRange|SealRecord|StoredRecord)\b/,
   },
+  {
+    after: '3dad9d2c0',
+    step: "An issuer without a key has no CRL, and doesn't become the default",
+    what: /[cC]rl.*\blacks_?[kK]ey\b|\blacks_?[kK]ey\b.*Crl/,
+  },
 ];
 
 /** Settings that 0.2.0 and 0.2.1 read differently, so that no later release can agree with both. */

@@ -467,11 +467,13 @@ describe('a certificate of a PKI engine', () => {
       const tenant = `tenant-${type}`;
       await post(`sys/namespaces/${tenant}`);
       await post(`${tenant}/sys/mounts/pki`, { type: 'pki' });
-      await post(`${tenant}/pki/issuers/import/cert`, { pem_bundle: shown.issuing_ca });
+      const imported = await own.ask(`POST ${tenant}/pki/issuers/import/cert`, {
+        pem_bundle: shown.issuing_ca,
+      });
       const forged = { pem_bundle: forgedKey(shown.issuing_ca) };
       expect((await own.ask(`POST ${tenant}/pki/keys/import`, forged)).status).toBe(400);
       await post(`${tenant}/pki/revoke`, { certificate: shown.certificate });
-      await post(`${tenant}/pki/issuer/default/revoke`);
+      await post(`${tenant}/pki/issuer/${imported.json.data.imported_issuers[0]}/revoke`);
       const proof = {
         serial_number: shown.serial_number,
         private_key: forgedKey(shown.certificate),
