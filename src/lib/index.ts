@@ -115,6 +115,7 @@ export {
 } from './network/ip-address.ts';
 export {
   addressOfPeer,
+  canonicalNetwork,
   isNetwork,
   Networks,
   type OwnIdentity,
@@ -201,6 +202,7 @@ export {
   stringifyExactly,
 } from './text/exact-json.ts';
 export { isLike } from './text/glob.ts';
+export { integerIn } from './text/integer-text.ts';
 export { jsonFault } from './text/json-fault.ts';
 export { JSON_STRING, scanJson } from './text/json-scanner.ts';
 export { namedSome } from './text/named-some.ts';

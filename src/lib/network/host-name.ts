@@ -8,8 +8,8 @@ const WILDCARD_LABEL = /^(?!-)[a-z0-9-]*\*[a-z0-9-]*(?<!-)$/;
 /** A name as the DNS has it: in lower case, with other alphabets encoded in ASCII (UTS 46); "" if it can't be encoded. */
 export function asciiHost(name: string): string {
   if (/^[\x21-\x7e]*$/.test(name)) return name.toLowerCase();
-  // Node reads its input as the host of a URL, so it would drop or decode these.
-  return /[\s/\\?#%]/.test(name) ? '' : domainToASCII(name);
+  // Node reads its input as the host of a URL, so it would drop or decode these. Encoding takes quadratic time.
+  return name.length > 512 || /[\s/\\?#%]/.test(name) ? '' : domainToASCII(name);
 }
 
 /** The one spelling of a host name or IP address, for comparisons. It accepts any text, also a pattern with "*". */

@@ -1,5 +1,5 @@
 import { BlockList, isIP, type LookupFunction } from 'node:net';
-import { unmapped, withoutBrackets } from './ip-address.ts';
+import { addressText, readAddress, unmapped, withoutBrackets } from './ip-address.ts';
 
 /** A network as people write it: "10.0.0.0/8", "2001:db8::/32", or a single address. */
 export interface Network {
@@ -24,6 +24,17 @@ export function readNetwork(text: string): Network | undefined {
 
 export function isNetwork(text: string): boolean {
   return readNetwork(text) !== undefined;
+}
+
+/** The one spelling of a network: its first address, and its prefix unless it has only that one. */
+export function canonicalNetwork(text: string): string | undefined {
+  const network = readNetwork(text);
+  const bytes = network && readAddress(network.address);
+  if (network === undefined || bytes === undefined) return undefined;
+  const maskAt = (at: number) => 0xff00 >> Math.min(8, Math.max(0, network.bits - 8 * at));
+  const first = unmapped(addressText(bytes.map((byte, at) => byte & maskAt(at))));
+  const { hostBits } = network;
+  return hostBits === 0 ? first : `${first}/${(first.includes(':') ? 128 : 32) - hostBits}`;
 }
 
 /** A set of networks. */

@@ -8,6 +8,7 @@ export const connectionTexts = {
       'Address, such as "ldaps://directory.example"; with several, separated by commas, the first that responds is used',
     ),
     address: 'url',
+    inRules: { isCommaList: true },
   },
   certificate: text("CA certificate of the directory in PEM, instead of the system's CAs", 65_536),
   tlsMinVersion: text('The oldest TLS version: "tls12" or "tls13"'),

@@ -8,6 +8,9 @@ export const warningsField = { type: { list: 'string' }, about: 'Warnings' } as 
 export const flag = (about: string) => ({ type: 'bool', about }) as const;
 export const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
+/** For a text whose case makes no difference. */
+export const anyCase = { canonical: (text: string) => text.toLowerCase() } as const;
+
 /** A flag that only allows more, and a list whose further items do. */
 export const allows = (about: string) => ({ ...flag(about), widenedBy: 'growth' }) as const;
 export const allowed = (about: string) => ({ ...texts(about), widenedBy: 'growth' }) as const;

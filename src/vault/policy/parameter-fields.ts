@@ -10,6 +10,10 @@ export interface ParameterField {
   readonly asJson?: ((value: unknown) => unknown) | undefined;
   /** Returns the one spelling of a value that can be written in several ways. */
   readonly folded?: ((text: string) => string) | undefined;
+  /** Whether it has names, addresses or other plain texts, and not data such as a secret's field. */
+  readonly isText?: boolean | undefined;
+  readonly isCommaList?: boolean | undefined;
+  readonly isCertifiedName?: boolean | undefined;
 }
 
 /**
@@ -26,6 +30,7 @@ export interface ParameterTraits {
   readonly scope?: ParameterScope | undefined;
   /** The canonical name of the parameter that contains this one. A rule that allows that one allows this one. */
   readonly partOf?: string | undefined;
+  readonly isCertifiedName?: boolean | undefined;
   /** Whether 0.2.0 took it for a part of the path. */
   readonly isUncheckedIn020?: boolean;
 }
@@ -41,6 +46,8 @@ export interface DeclaredParameters {
 export const SPREAD = '.';
 /** Prefix of the canonical names of parameters that are rebuilt from declared fields, such as `options` from `cas`. */
 export const REBUILT = '+';
+/** Prefix for the list of a field's values that arrive inside another field, such as a batch or a signing request. */
+export const CARRIED = '>';
 
 /**
  * The fields of an operation's requests by each name that a rule may use: the canonical name, Vault's name and older
@@ -72,7 +79,7 @@ export class ParameterFields {
     this.#declared ??= this.#declare();
     const { byName, traits } = this.#declared;
     const spread = { name: SPREAD + written };
-    const isPrefixed = written.startsWith(SPREAD) || written.startsWith(REBUILT);
+    const isPrefixed = [SPREAD, REBUILT, CARRIED].some((prefix) => written.startsWith(prefix));
     if (isPrefixed && traits.size > 0) return [spread];
     return [byName.get(written) ?? { name: written }, { name: REBUILT + written }, spread];
   }
@@ -80,6 +87,8 @@ export class ParameterFields {
   traitsOf(name: string): ParameterTraits {
     this.#declared ??= this.#declare();
     const { traits } = this.#declared;
+    if (name.startsWith(CARRIED) && traits.size > 0)
+      return { ...this.traitsOf(name.slice(CARRIED.length)), scope: 'if-named' };
     const ofSpread = name.startsWith(SPREAD) ? traits.get(SPREAD) : undefined;
     if (ofSpread !== undefined) return { ...ofSpread, label: name.slice(SPREAD.length) };
     return traits.get(name) ?? { label: name };

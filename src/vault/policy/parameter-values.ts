@@ -1,55 +1,110 @@
 import { readDuration } from '../../formats/hcl/index.ts';
-import { isPayload } from '../../lib/index.ts';
+import { isLike, isPayload } from '../../lib/index.ts';
 import type { ParameterField } from './parameter-fields.ts';
+import { spellingsOf } from './spellings.ts';
 
 /**
  * The values that a rule lists for one field. The comparison is Vault's since 1.21 (`vault/acl.go`): an empty list
  * means any value. A list in a request is allowed if all its items are, and denied if one of them is. The same holds
  * for a text with commas, because many clients send lists like that.
+ *
+ * Both sides are compared in the field's own spelling, so a rule allows no value that the handler could tell from the
+ * listed ones. A denial also covers the spellings that other programs take for the same value.
  */
 export class ParameterValues {
-  readonly #patterns: readonly unknown[];
+  readonly isAny: boolean;
+  readonly #field: ParameterField;
   readonly #fold: (text: string) => string;
-  readonly #asJson: ParameterField['asJson'];
-  readonly #isAny: boolean;
+  readonly #patterns: readonly unknown[];
   readonly #hasUnreadable: boolean;
+  /** The patterns for single values. */
+  #allowedTexts: readonly string[] | undefined;
+  #deniedTexts: readonly string[] | undefined;
 
-  constructor(written: readonly unknown[], { values, asJson, folded = unchanged }: ParameterField) {
+  constructor(written: readonly unknown[], field: ParameterField) {
     const read = written.map((one) => {
       if (one instanceof ProtocolValue) return [one.text];
-      return values === undefined ? [one] : values(one);
+      return field.values === undefined ? [one] : field.values(one);
     });
+    this.isAny = written.length === 0;
+    this.#field = field;
+    this.#fold = field.folded ?? unchanged;
     this.#patterns = read.flatMap((some) => some ?? []);
-    this.#fold = folded;
-    this.#asJson = asJson;
-    this.#isAny = written.length === 0;
     this.#hasUnreadable = read.includes(undefined);
   }
 
   allow(value: unknown): boolean {
-    return this.#isAny || this.#lists(value, 'every');
+    // "web-*" must not allow "web-1,root" as a whole.
+    const isList = this.#field.isCommaList === true && typeof value === 'string';
+    const forms = this.#formsOf(isList ? commaSeparated(value) : value);
+    return (
+      this.isAny ||
+      forms.some((form) => this.#allows(form) || itemsOf(form)?.every((item) => this.#allows(item)))
+    );
   }
 
   deny(value: unknown): boolean {
     // A value that can't be read denies all values, because it isn't known which one was meant.
-    return this.#isAny || this.#hasUnreadable || this.#lists(value, 'some');
+    if (this.isAny || this.#hasUnreadable) return true;
+    return this.#formsOf(value).some((form) => {
+      const items = [...new Set(itemsOf(form))];
+      return [form, ...items].some((one) => this.#denies(one)) || this.#deniesAsSet(form);
+    });
   }
 
-  #lists(value: unknown, items: 'every' | 'some'): boolean {
-    return [...new Set([value, this.#asJson?.(value) ?? value])].some(
-      (form) => this.#matches(form) || itemsOf(form)?.[items]((item) => this.#matches(item)),
+  #formsOf(value: unknown): readonly unknown[] {
+    return [...new Set([value, this.#field.asJson?.(value) ?? value])];
+  }
+
+  #allows(value: unknown): boolean {
+    if (!isScalar(value)) return this.#listsWhole(value);
+    this.#allowedTexts ??= this.#texts().map((pattern) => {
+      const folded = this.#fold(pattern);
+      return wildcardsOf(folded) === wildcardsOf(pattern) ? folded : pattern;
+    });
+    const text = this.#fold(String(value));
+    return this.#allowedTexts.some((pattern) => isGlobMatch(pattern, text));
+  }
+
+  #denies(value: unknown): boolean {
+    if (!isScalar(value)) return this.#listsWhole(value);
+    this.#deniedTexts ??= this.#texts().flatMap((pattern) => this.#spellings(pattern));
+    const patterns = this.#deniedTexts;
+    const isMatch = this.#field.isCertifiedName === true ? isCertifiedMatch : isGlobMatch;
+    return this.#spellings(String(value)).some((text) =>
+      patterns.some((pattern) => isMatch(pattern, text)),
     );
   }
 
-  #matches(value: unknown): boolean {
-    return this.#patterns.some((pattern) => this.#isMatch(pattern, value));
+  /** Whether a denied list has the same items, because their order and repetitions rarely change the effect. */
+  #deniesAsSet(value: unknown): boolean {
+    if (this.#field.isText !== true) return false;
+    const lists = this.#patterns.filter((pattern) => itemsOf(pattern)?.length);
+    if (lists.length === 0) return false;
+    const keyOf = (list: unknown) => {
+      const items = (itemsOf(list) ?? [list]).filter(isScalar).filter((item) => item !== '');
+      return [...new Set(items.map((item) => this.#spellings(String(item)).at(-1) ?? ''))]
+        .sort()
+        .join();
+    };
+    const key = keyOf(value);
+    return key !== '' && lists.some((list) => keyOf(list) === key);
   }
 
-  #isMatch(pattern: unknown, value: unknown): boolean {
-    if (isScalar(pattern) && isScalar(value))
-      return isGlobMatch(this.#fold(String(pattern)), this.#fold(String(value)));
+  #texts(): readonly string[] {
+    return this.#patterns.filter(isScalar).map(String);
+  }
+
+  #spellings(text: string): readonly string[] {
+    const folded = this.#fold(text);
+    return this.#field.isText === true ? [text, ...spellingsOf(folded)] : [folded];
+  }
+
+  #listsWhole(value: unknown): boolean {
     // Clients may send a list as "a,b", which is how older rules name it as a whole.
-    return this.#isSame(typeof pattern === 'string' ? commaSeparated(pattern) : pattern, value);
+    return this.#patterns.some((pattern) =>
+      this.#isSame(typeof pattern === 'string' ? commaSeparated(pattern) : pattern, value),
+    );
   }
 
   /** The recursion follows the rule, because a request's value can have any depth. */
@@ -121,4 +176,19 @@ function isGlobMatch(pattern: string, value: string): boolean {
   if (head && tail) return value.includes(text);
   if (head) return value.endsWith(text);
   return tail ? value.startsWith(text) : value === text;
+}
+
+function wildcardsOf(pattern: string): number {
+  return Number(pattern.startsWith('*')) + 2 * Number(pattern.endsWith('*'));
+}
+
+/** A certificate for "*.example.com" is valid for "bank.example.com", too. */
+function isCertifiedMatch(pattern: string, name: string): boolean {
+  const [label = ''] = name.split('.', 1);
+  const [meant = ''] = pattern.split('.', 1);
+  const isCovered = label.includes('*') && isLike(label, meant);
+  return (
+    isGlobMatch(pattern, name) ||
+    (isCovered && isGlobMatch(pattern, meant + name.slice(label.length)))
+  );
 }

@@ -1,5 +1,5 @@
 import type { Payload } from '../../lib/index.ts';
-import { ParameterFields, type ParameterScope, SPREAD } from './parameter-fields.ts';
+import { CARRIED, ParameterFields, type ParameterScope, SPREAD } from './parameter-fields.ts';
 import { ParameterValues } from './parameter-values.ts';
 import type { ParameterRules } from './policy-rule.ts';
 
@@ -120,12 +120,13 @@ class CompiledLimits {
     const refused = new Set(
       Object.keys(parameters).filter((name) => this.#refuses(name, parameters)),
     );
+    const denials = [...refused].flatMap((name) => this.#deniedFields(name, parameters[name]));
     const labels = [...refused].map((name) => this.#fields.traitsOf(name).label);
     return {
       lacking: lacking.map(([written]) => written),
       refused: [...new Set(labels.map((label) => (PRINTABLE_NAME.test(label) ? label : '...')))],
       deniedAs: this.#deniedNames.filter((written) =>
-        this.#fields.find(written).some(({ name }) => refused.has(name)),
+        this.#fields.find(written).some(({ name }) => refused.has(name) || denials.includes(name)),
       ),
     };
   }
@@ -134,13 +135,43 @@ class CompiledLimits {
     const value = parameters[name];
     const scope = this.#scopeOf(name);
     if (this.#deniesAll && scope !== 'if-named') return true;
-    if (this.#denied.get(name)?.some((values) => values.deny(value)) === true) return true;
+    if (this.#deniedFields(name, value).length > 0) return true;
     if (this.#allowed === undefined || scope === 'if-denied') return false;
+    if (isCarried(name, value)) return !this.#allowsCarried(name.slice(CARRIED.length), value);
     const allowed = this.#allowed.get(name);
     if (allowed !== undefined) return !allowed.some((values) => values.allow(value));
     if (this.#allowsOthers || scope !== undefined) return false;
     const { partOf } = this.#fields.traitsOf(name);
     return partOf === undefined || !this.#allowed.has(partOf) || !Object.hasOwn(parameters, partOf);
+  }
+
+  /** The fields whose denial applies to a value. A name that is denied for a certificate is denied in all its fields. */
+  #deniedFields(name: string, value: unknown): readonly string[] {
+    const [own, sent] = isCarried(name, value)
+      ? [name.slice(CARRIED.length), value]
+      : [name, [value]];
+    return [own, ...this.#siblingsOf(own, this.#denied)].filter((field) =>
+      this.#denied
+        .get(field)
+        ?.some(
+          (values) => (field === own || !values.isAny) && sent.some((one) => values.deny(one)),
+        ),
+    );
+  }
+
+  /** The rule has allowed the field that carries the values, so only a list of values limits them. */
+  #allowsCarried(name: string, sent: readonly unknown[]): boolean {
+    const hasOwnRule = this.#allowed?.has(name) === true || this.#allowsOthers;
+    const fields = hasOwnRule ? [name] : this.#siblingsOf(name, this.#allowed);
+    const lists = fields.flatMap((field) => this.#allowed?.get(field) ?? []);
+    return lists.length === 0 || sent.every((one) => lists.some((values) => values.allow(one)));
+  }
+
+  /** The other fields of the rules that put names into the same certificate. */
+  #siblingsOf(name: string, rules: ValuesByName | undefined): readonly string[] {
+    const isCertified = (field: string) => this.#fields.traitsOf(field).isCertifiedName === true;
+    if (rules === undefined || !isCertified(name)) return [];
+    return [...rules.keys()].filter((field) => field !== name && isCertified(field));
   }
 
   #scopeOf(name: string): ParameterScope | undefined {
@@ -155,6 +186,10 @@ class CompiledLimits {
 
 /** Callers choose the names of undeclared fields, and refusals are stored and printed. */
 const PRINTABLE_NAME = /^\P{C}{0,128}$/u;
+
+function isCarried(name: string, value: unknown): value is readonly unknown[] {
+  return name.startsWith(CARRIED) && Array.isArray(value);
+}
 
 function hasAny(parameters: Payload, names: readonly string[]): boolean {
   return names.some((name) => Object.hasOwn(parameters, name));

@@ -53,7 +53,7 @@ export function leaseQuotaOperations(): readonly Operation[] {
           ...location,
           name,
           inheritable: location.path === '' || (inheritable ?? false),
-          role: role.toLowerCase(),
+          role,
           identity: '',
           address: '',
           max,

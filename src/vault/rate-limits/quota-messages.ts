@@ -12,7 +12,12 @@ const scope = {
     about:
       'The path that it limits: "" for all, a namespace, a mount, or a path below one, which may end in "*"',
   },
-  role: { type: 'string', max: 256, about: 'Only logins with this role' },
+  role: {
+    type: 'string',
+    max: 256,
+    canonical: (role: string) => role.toLowerCase(),
+    about: 'Only logins with this role',
+  },
   identity: {
     type: 'string',
     max: 128,

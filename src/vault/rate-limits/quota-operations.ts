@@ -138,7 +138,7 @@ function rateOf(
     path,
     namespace,
     inheritable: path === '' || (request.inheritable ?? false),
-    role: role.toLowerCase(),
+    role,
     identity,
     address,
     rate,

@@ -25,15 +25,13 @@ export function identityOfNewToken(
     throw refused(
       "an AI agent with a ceiling cannot use 'entity_alias': the other entity has a different ceiling",
     );
-  // Roles store aliases in this form.
-  const name = alias.trim().toLowerCase();
-  if (name === '' || !fitsAny(role.allowedEntityAliases, name))
+  if (alias.trim() === '' || !fitsAny(role.allowedEntityAliases, alias))
     throw refused("invalid 'entity_alias' value: the role does not allow it");
   if (record.policies.includes(ROOT_POLICY_NAME))
     throw refused('a root token belongs to no person');
   const scope = { namespace: namespace.uuid, mount: TOKEN_MOUNT, random, nowMs };
   try {
-    const identity = entityOfLogin(storage, scope, { name }, undefined);
+    const identity = entityOfLogin(storage, scope, { name: alias }, undefined);
     return { record: { ...record, entityId: identity.id }, identity };
   } catch (error) {
     if (!hasCode(error, 'auth.wrong-credentials')) throw error;

@@ -43,6 +43,8 @@ export const createRequest = {
   entityAlias: {
     type: 'string',
     max: 1024,
+    // Roles store aliases in this form. A blank one stays, because "" means the caller's entity.
+    canonical: (alias: string) => alias.trim().toLowerCase() || alias,
     about: "Entity alias of the token, if the role allows it; empty: the caller's entity",
   },
 } as const satisfies MessageSpec;

@@ -2,6 +2,7 @@ import {
   booleanIn,
   bytesOfBase64,
   durationMs,
+  integerIn,
   isPayload,
   type Payload,
   parseExactly,
@@ -20,9 +21,6 @@ export interface UnreadField {
   /** Returns those of them that were not sent. */
   readonly omitted: () => readonly string[];
 }
-
-/** Integers as Go parses them, except that a leading 0 doesn't mean octal. */
-const GO_INTEGER = /^\+?(?:\d(?:_?\d){0,14}|0[box][\da-f]{1,53})$/i;
 
 const NONE: readonly UnreadField[] = [];
 
@@ -181,10 +179,7 @@ export class Fields {
   count(name: string): number | undefined {
     const value = this.value(name);
     if (value === undefined || value === '') return undefined;
-    const number =
-      typeof value === 'string' && GO_INTEGER.test(value)
-        ? Number(value.replace(/[+_]/g, ''))
-        : value;
+    const number = typeof value === 'string' ? integerIn(value) : value;
     if (typeof number === 'number' && Number.isSafeInteger(number) && number >= 0) return number;
     throw unfit(name, 'a whole number');
   }

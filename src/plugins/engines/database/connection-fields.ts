@@ -20,6 +20,7 @@ export const detailFields = {
   host: {
     ...text('Hosts of all servers, separated by commas: "a.example,b.example:6380" (Redis)'),
     address: 'driver',
+    inRules: { isCommaList: true },
   },
   port: count('Port of the servers (Redis)'),
   tls: flag('Use TLS, as is done anyway for remote servers (Redis)'),

@@ -1,7 +1,8 @@
+import { asciiHost, canonicalAddress, readEmail } from '../../../lib/index.ts';
 import { leaseResponse, type MessageSpec, revision } from '../../../vault/index.ts';
 import { mountField, texts, warningsField } from '../common-fields.ts';
 import { otherNamesOf } from './references.ts';
-import { keyFields, signatureFields, subjectFields } from './role-fields.ts';
+import { keyFields, signatureFields, subjectFields, usages } from './role-fields.ts';
 
 export const mount = mountField;
 export const warnings = warningsField;
@@ -23,13 +24,18 @@ export const formFields = {
   privateKeyFormat: text('"pkcs8" for PKCS#8; otherwise the traditional format of each type'),
 } as const satisfies MessageSpec;
 
+const certified = { inRules: { isCertifiedName: true } } as const;
+
 /** The names and validity that a request can set. */
 export const wantedFields = {
-  commonName: text('Common name: a host name or e-mail address'),
-  altNames: texts('Additional host names and e-mail addresses'),
-  ipSans: texts('IP addresses'),
+  commonName: { ...text('Common name: a host name or e-mail address'), ...certified },
+  altNames: { ...texts('Additional host names and e-mail addresses'), ...certified },
+  ipSans: { ...texts('IP addresses'), ...certified, canonical: canonicalAddress },
   uriSans: texts('URIs'),
-  otherSans: texts('Other names, as "OID;UTF8:TEXT"'),
+  otherSans: {
+    ...texts('Other names, as "OID;UTF8:TEXT"'),
+    canonical: (name: string) => name.replace(/^([^;]*);utf-?8:/i, '$1;UTF8:'),
+  },
   excludeCnFromSans: { type: 'bool', about: "Don't add the common name to the alternative names" },
   serialNumber: text('Serial number in the subject, not of the certificate'),
   ttlMs: { type: 'uint64', about: 'TTL; 0: as set for the role' },
@@ -37,8 +43,16 @@ export const wantedFields = {
   notAfter: text('Its expiry in RFC 3339 format, instead of ttlMs'),
 } as const satisfies MessageSpec;
 
+/** A host name, address or e-mail address as the certificates of a role have it. Only a user's case matters. */
+function certifiedName(name: string): string {
+  const email = readEmail(name);
+  if (email === undefined) return canonicalAddress(asciiHost(name) || name);
+  return `${email.user}@${asciiHost(email.host) || email.host}`;
+}
+
 export const leafFields = {
   ...wantedFields,
+  altNames: { ...wantedFields.altNames, canonical: certifiedName },
   userIds: texts('User ids in the subject'),
   removeRootsFromChain: { type: 'bool', about: 'Leave root certificates out of the chain' },
   ...formFields,
@@ -135,7 +149,7 @@ export const authorityFields = {
   excludedIpRanges: texts('Excluded networks'),
   excludedEmailAddresses: texts('Excluded mailboxes, or their domains'),
   excludedUriDomains: texts('Excluded domains of URIs'),
-  keyUsage: texts('Additional key usages besides signing certificates and CRLs'),
+  keyUsage: usages('Additional key usages besides signing certificates and CRLs'),
   ...signatureFields,
   ...formFields,
 } as const satisfies MessageSpec;

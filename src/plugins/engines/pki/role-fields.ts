@@ -11,6 +11,14 @@ function policiesSent(sent: unknown): { readonly items: readonly unknown[] } {
   return { items: list.map((item) => (typeof item === 'string' ? item : JSON.stringify(item))) };
 }
 
+/** Reduces a usage such as "ExtKeyUsageServerAuth" to "serverauth". */
+export const foldedUsage = (name: string): string =>
+  name
+    .trim()
+    .toLowerCase()
+    .replace(/^(?:ext)?keyusage/, '');
+export const usages = (about: string) => ({ ...texts(about), folded: foldedUsage }) as const;
+
 /** Fields of the subject that all certificates of a role share. */
 export const subjectFields = {
   ou: texts('Organizational units in the subject'),
@@ -70,8 +78,8 @@ export const roleFields = {
     about: 'Length of the key; 0: 2048 for RSA, 256 for EC, 65 for ML-DSA',
   },
   ...signatureFields,
-  keyUsage: texts('Key usages, such as "DigitalSignature"'),
-  extKeyUsage: texts('Extended key usages, such as "ServerAuth"'),
+  keyUsage: usages('Key usages, such as "DigitalSignature"'),
+  extKeyUsage: usages('Extended key usages, such as "ServerAuth"'),
   extKeyUsageOids: texts('Extended key usages, as object identifiers'),
   useCsrCommonName: flag('Use the common name of a signing request'),
   useCsrSans: flag('Use the alternative names of a signing request'),
@@ -83,9 +91,10 @@ export const roleFields = {
     "Don't store certificates, which can then be neither listed nor revoked by serial number",
   ),
   requireCn: flag('Refuses a certificate without a common name'),
-  cnValidations: texts(
-    'Accepted forms of the common name: "email", "hostname", or "disabled" for any text',
-  ),
+  cnValidations: {
+    ...texts('Accepted forms of the common name: "email", "hostname", or "disabled" for any text'),
+    canonical: (kind: string) => kind.trim().toLowerCase(),
+  },
   policyIdentifiers: {
     type: { list: 'string' },
     fromHttp: policiesSent,

@@ -120,14 +120,13 @@ export function checkRole(input: Role): Role {
     moment(role.notAfterBound, 'notAfterBound');
   if (role.notBefore !== '') moment(role.notBefore, 'notBefore');
   if (role.notAfter !== '') moment(role.notAfter, 'notAfter');
-  const cnValidations = role.cnValidations.map((kind) => kind.trim().toLowerCase());
+  const { cnValidations } = role;
   const unknown = cnValidations.find((kind) => !cnKinds.includes(kind));
   if (unknown !== undefined || (cnValidations.includes('disabled') && cnValidations.length > 1))
     throw refused('cn_validations may be "email" and "hostname", or "disabled" alone');
   const { keyBits } = role.keyType === 'any' ? role : { keyBits: keyBitsOf(role) };
   return {
     ...role,
-    cnValidations,
     keyBits,
     signatureBits: role.signatureBits || (role.keyType === 'rsa' ? 256 : 0),
     issuerRef: role.issuerRef || 'default',

@@ -32,9 +32,12 @@ export const pathOfSerial = (serial: string): readonly [folder: string, serial: 
 /** Formats a serial number such as "12ab" as "12:ab", as in Vault's API. */
 export const formatSerial = (serial: string): string => serial.replace(/..(?=.)/g, '$&:');
 
+export const serialDigits = (text: string): string =>
+  text.trim().replace(/[:-]/g, '').toLowerCase();
+
 /** Parses a serial number in any common format; undefined if it is invalid. */
 export function serialIn(text: string): string | undefined {
-  const digits = text.trim().replace(/[:-]/g, '').toLowerCase();
+  const digits = serialDigits(text);
   if (!/^[0-9a-f]{1,64}$/.test(digits)) return undefined;
   const even = digits.length % 2 === 0 ? digits : `0${digits}`;
   return even.replace(/^(?:00)+(?=.)/, '');

@@ -2,19 +2,16 @@ import { mlDsaTypeIn } from '../../../formats/key-pairs/index.ts';
 import { extendedKeyUsages, type KeyUsage, keyUsages } from '../../../formats/x509/index.ts';
 import { quotedName } from './allowed-names.ts';
 import { refused } from './errors.ts';
-import type { Role } from './role-fields.ts';
+import { foldedUsage, type Role } from './role-fields.ts';
 
-const folded = (name: string) =>
-  name
-    .trim()
-    .toLowerCase()
-    .replace(/^(?:ext)?keyusage/, '');
-const usageNames = new Map(keyUsages.map((name) => [folded(name), name]));
-const purposes = new Map(Object.entries(extendedKeyUsages).map(([name, id]) => [folded(name), id]));
+const usageNames = new Map(keyUsages.map((name) => [foldedUsage(name), name]));
+const purposes = new Map(
+  Object.entries(extendedKeyUsages).map(([name, id]) => [foldedUsage(name), id]),
+);
 
 /** Key usages by the names in requests. Unknown names are ignored. */
 export const keyUsagesOf = (names: readonly string[]): readonly KeyUsage[] =>
-  names.flatMap((name) => usageNames.get(folded(name)) ?? []);
+  names.flatMap((name) => usageNames.get(foldedUsage(name)) ?? []);
 
 const SIGNING_USAGES: readonly KeyUsage[] = [
   'DigitalSignature',
@@ -50,7 +47,7 @@ export function purposesOf(role: Purposes): readonly string[] {
     ...(role.clientFlag ? [extendedKeyUsages.ClientAuth] : []),
     ...(role.codeSigningFlag ? [extendedKeyUsages.CodeSigning] : []),
     ...(role.emailProtectionFlag ? [extendedKeyUsages.EmailProtection] : []),
-    ...role.extKeyUsage.flatMap((name) => purposes.get(folded(name)) ?? []),
+    ...role.extKeyUsage.flatMap((name) => purposes.get(foldedUsage(name)) ?? []),
     ...role.extKeyUsageOids,
   ];
   requireKnownUsage('ext_key_usage', role.extKeyUsage, ids);
@@ -81,6 +78,6 @@ function requireKnownUsage(
 
 /** Returns the key usages in a role that are not known, such as misspelt ones. */
 export const unknownUsages = (role: Pick<Role, 'keyUsage' | 'extKeyUsage'>): readonly string[] => [
-  ...role.keyUsage.filter((name) => !usageNames.has(folded(name))),
-  ...role.extKeyUsage.filter((name) => !purposes.has(folded(name))),
+  ...role.keyUsage.filter((name) => !usageNames.has(foldedUsage(name))),
+  ...role.extKeyUsage.filter((name) => !purposes.has(foldedUsage(name))),
 ];

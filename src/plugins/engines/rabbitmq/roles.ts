@@ -12,6 +12,7 @@ const fields = {
   tags: {
     type: 'string',
     max: 1024,
+    inRules: { isCommaList: true },
     fromHttp: (sent: unknown) => (Array.isArray(sent) ? sent.join(',') : (sent ?? '')),
     about: 'Tags of the login, separated by commas, such as "management"',
   },

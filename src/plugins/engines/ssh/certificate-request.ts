@@ -20,6 +20,8 @@ export const certificateFields = {
   validPrincipals: {
     type: 'string',
     max: 65_536,
+    canonical: (text: string) => partsOf(text).join(),
+    inRules: { isCommaList: true, isCertifiedName: true },
     about: "Users or hosts of the certificate, separated by commas; empty: the role's default user",
   },
   certType: { type: 'string', max: 16, about: '"user" (default) or "host"' },

@@ -1,6 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
-import { hex, invalidRequest, Networks, type StrongroomError, sha256 } from '../../../lib/index.ts';
+import {
+  canonicalAddress,
+  hex,
+  invalidRequest,
+  Networks,
+  type StrongroomError,
+  sha256,
+} from '../../../lib/index.ts';
 import {
   defineOperation,
   type Importer,
@@ -54,7 +61,12 @@ export const passwordImporters = {
   } satisfies Importer<Password>,
 };
 
-const ip = { type: 'string', max: 64, about: 'IP address of the host' } as const;
+const ip = {
+  type: 'string',
+  max: 64,
+  canonical: canonicalAddress,
+  about: 'IP address of the host',
+} as const;
 const username = { type: 'string', max: 256, about: 'The user on the host' } as const;
 const loginFields = {
   username,

@@ -1,5 +1,5 @@
 import { type FieldSpec, type MessageOf, type MessageSpec, message } from '../../../vault/index.ts';
-import { allows, flag, jsonOrText, lifetimeFields } from '../common-fields.ts';
+import { allows, anyCase, flag, jsonOrText, lifetimeFields } from '../common-fields.ts';
 
 /** Over HTTP, a role returns a field only if it belongs to the role's key type. */
 function onlyFor(keyType: string, field: FieldSpec): FieldSpec {
@@ -16,11 +16,17 @@ function only(keyType: string, fields: MessageSpec): MessageSpec {
   );
 }
 
-const texts = (about: string) => ({ type: 'string', max: 65_536, about }) as const;
+const text = (about: string) => ({ type: 'string', max: 65_536, about }) as const;
+const texts = (about: string) => ({ ...text(about), inRules: { isCommaList: true } }) as const;
 const allowed = (about: string) => ({ ...texts(about), widenedBy: 'growth' }) as const;
 
 const shared = {
-  keyType: { type: 'string', max: 16, about: '"ca": certificates, "otp": one-time passwords' },
+  keyType: {
+    type: 'string',
+    max: 16,
+    ...anyCase,
+    about: '"ca": certificates, "otp": one-time passwords',
+  },
   defaultUser: texts('The user if a request names none'),
   allowedUsers: allowed('Users that a request may name, separated by commas; "*": all'),
 } as const satisfies MessageSpec;
@@ -70,7 +76,7 @@ const ofCertificates = {
     ...allows('Allow a request to choose the key id'),
     httpName: 'allow_user_key_ids',
   },
-  keyIdFormat: texts(
+  keyIdFormat: text(
     'Template for the key id, with {{token_display_name}}, {{role_name}} and {{public_key_hash}}',
   ),
   allowedUserKeyLengths: {

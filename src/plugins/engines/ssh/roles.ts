@@ -37,9 +37,8 @@ const NOT_BEFORE_MS = 30_000;
 /** @throws StrongroomError `request.invalid` */
 function newRole(request: MessageOf<typeof roleFields>): Role {
   const role = changedFields(roleFields, request, undefined);
-  const keyType = role.keyType.toLowerCase();
-  if (keyType === 'otp') return { ...passwordRole(role), keyType };
-  if (keyType === 'ca') return { ...certificateRole(role), keyType };
+  if (role.keyType === 'otp') return passwordRole(role);
+  if (role.keyType === 'ca') return certificateRole(role);
   throw refused('key_type must be "ca" or "otp"');
 }
 

@@ -29,6 +29,7 @@ export function batchOf<const Item extends MessageSpec>(item: Item) {
   return {
     type: { list: { message: item } },
     max: BATCH_MAX,
+    inRules: { isBatch: true },
     about: 'Several items; the fields for a single one are then ignored',
   } as const;
 }

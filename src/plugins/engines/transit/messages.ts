@@ -1,5 +1,5 @@
 import type { MessageSpec } from '../../../vault/index.ts';
-import { mountField } from '../common-fields.ts';
+import { anyCase, mountField } from '../common-fields.ts';
 import { spelledOnce } from './keys/tagged.ts';
 
 export const ENGINE = 'transit';
@@ -37,6 +37,7 @@ export const associatedData = {
 export const paddingScheme = {
   type: 'string',
   max: 16,
+  ...anyCase,
   about: 'For RSA: "oaep" (default), or "pkcs1v15" with a key from another vault or a backup',
 } as const;
 /** The request field with the plaintext. It is optional, so that an empty message differs from a missing one. */

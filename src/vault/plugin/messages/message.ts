@@ -86,7 +86,7 @@ export const ITEMS_MAX = 256;
 const SURROGATE = /\p{Surrogate}/u;
 
 /**
- * Checks a request against its declaration, and fills in default values.
+ * Checks a request against its declaration, fills in default values, and makes its texts canonical.
  * @throws StrongroomError `request.invalid` naming the field, `request.too-large` naming the bound.
  */
 export function checkMessage<Spec extends MessageSpec>(
@@ -123,11 +123,12 @@ function preparedOf(spec: MessageSpec): PreparedMessage {
   if (prepared === undefined) {
     const declared = Object.entries(spec);
     prepared = {
-      fields: declared.map(([name, { type, max, itemMax, optional = false }]) => ({
+      fields: declared.map(([name, { type, max, itemMax, canonical, optional = false }]) => ({
         name,
         type,
         max,
         itemMax,
+        canonical,
         optional,
       })),
       names: new Set(Object.keys(spec)),
@@ -186,16 +187,19 @@ export function absent(field: Pick<FieldSpec, 'type' | 'optional'>): unknown {
 interface FieldBounds {
   readonly max?: number | undefined;
   readonly itemMax?: number | undefined;
+  readonly canonical?: FieldSpec['canonical'] | undefined;
 }
 
 function checkValue(
-  { type, max, itemMax }: FieldBounds & Pick<FieldSpec, 'type'>,
+  { type, max, itemMax, canonical }: FieldBounds & Pick<FieldSpec, 'type'>,
   value: unknown,
   name: string,
 ): unknown {
   switch (type) {
-    case 'string':
-      return checkString(value, max ?? STRING_BYTES_MAX, name);
+    case 'string': {
+      const text = checkString(value, max ?? STRING_BYTES_MAX, name);
+      return canonical === undefined ? text : canonical(text);
+    }
     case 'bytes':
       if (!(value instanceof Uint8Array)) throw invalid(name, 'is not bytes');
       if (value.length > (max ?? BYTES_MAX)) throw tooLarge(name, max ?? BYTES_MAX, 'bytes');
@@ -213,26 +217,26 @@ function checkValue(
     case 'map':
       return checkMap(value, max ?? ITEMS_MAX, name);
     default:
-      return checkComposite(type, value, { max, itemMax }, name);
+      return checkComposite(type, value, { max, itemMax, canonical }, name);
   }
 }
 
 function checkComposite(
   type: Exclude<FieldType, string>,
   value: unknown,
-  { max, itemMax }: FieldBounds,
+  { max, itemMax, canonical }: FieldBounds,
   name: string,
 ): unknown {
   if ('list' in type) {
     if (!Array.isArray(value)) throw invalid(name, 'is not a list');
     if (value.length > (max ?? ITEMS_MAX)) throw tooLarge(name, max ?? ITEMS_MAX, 'items');
-    const item = { type: type.list, max: itemMax };
+    const item = { type: type.list, max: itemMax, canonical };
     return value.map((one, at) => checkValue(item, one, `${name}[${at}]`));
   }
   if ('message' in type) {
     if (typeof value !== 'object' || value === null) throw invalid(name, 'is not a message');
     return checkFields(
-      withBounds(preparedOf(type.message), { max, itemMax }),
+      withBounds(preparedOf(type.message), { max, itemMax, canonical }),
       value as Record<string, unknown>,
       `${name}.`,
     );
@@ -241,12 +245,16 @@ function checkComposite(
 }
 
 /** An optional list or map is wrapped in a message. The field's limits apply to the contents. */
-function withBounds(message: PreparedMessage, { max, itemMax }: FieldBounds): PreparedMessage {
-  if (max === undefined && itemMax === undefined) return message;
+function withBounds(
+  message: PreparedMessage,
+  { max, itemMax, canonical }: FieldBounds,
+): PreparedMessage {
+  if ((max ?? itemMax ?? canonical) === undefined) return message;
   const fields = message.fields.map((field) => ({
     ...field,
     max: max ?? field.max,
     itemMax: itemMax ?? field.itemMax,
+    canonical: canonical ?? field.canonical,
   }));
   return { ...message, fields };
 }

@@ -146,6 +146,12 @@ export interface ProcedureContext
    */
   requireAllowed(target: { readonly exists: boolean; readonly needsSudo: boolean }): void;
   /**
+   * Checks the rules about parameters again, with values that arrive inside another field, such as a signing request.
+   * @param items by the names of the fields that they stand for.
+   * @throws StrongroomError `auth.permission-denied`
+   */
+  requireCarried(...items: readonly Payload[]): void;
+  /**
    * For the write of a setting: checks its credentials before they are sent to a server.
    * @param wanted what would be stored, in the form of `Credentials.held`.
    * @param source the same of another setting, if the credentials come from there.

@@ -25,6 +25,7 @@ import {
 import { authMountPath, pathFinder, templateParts, templatesOf } from './path-template.ts';
 import type { PortClient, PortClientContext } from './port-client.ts';
 import {
+  carriedParameters,
   declaredParameters,
   type GuardedParameters,
   providedParameters,
@@ -88,6 +89,8 @@ export interface OperationOptions<
   /** Fields that are part of the path, in addition to those of the template. */
   readonly alsoInPath?: readonly (keyof Request & string)[];
   readonly guardedParameters?: GuardedParameters<keyof Request & string>;
+  /** Further fields that rules can name, whose values the handler passes to `requireCarried`. */
+  readonly carriedFields?: MessageSpec;
   /** For `create-or-update`: whether the request's target exists already. */
   exists?(
     storage: StorageView,
@@ -230,6 +233,8 @@ export interface Operation extends OperationFace {
   readonly filtersNames: boolean;
   /** The request's fields, by the names that policies use. */
   parameters(request: Payload): Payload;
+  /** The same for the values that its handler has found inside another field. */
+  carriedParameters(items: readonly Payload[]): Payload;
   readonly parameterFields: ParameterFields;
   /** Whether the request's target exists. @param mount undefined for the vault's own operations. */
   exists(
@@ -297,6 +302,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
   const fields = options.setting
     ? withSteeringFields(options.request, options.setting)
     : options.request;
+  const inRules = () => ({ ...options.carriedFields, ...fields });
   const fromTemplate = pathFinder({ ...path, request: options.request });
   // The cast drops the messages' types. This is safe, because the vault checks each request against the same
   // declaration.
@@ -335,8 +341,9 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     byFields: options.byFields as Operation['byFields'],
     filtersNames: options.filtersNames ?? false,
     parameters: (request) => providedParameters(fields, inPath, request),
+    carriedParameters: (items) => carriedParameters(inRules(), items),
     parameterFields: new ParameterFields(
-      () => declaredParameters(fields, inPath, options.guardedParameters?.own),
+      () => declaredParameters(inRules(), inPath, options.guardedParameters?.own),
       options.guardedParameters?.supplied,
     ),
     // The vault's own operations have no mount, and don't look at it.

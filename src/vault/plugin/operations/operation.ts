@@ -31,8 +31,13 @@ export interface FieldSpec {
   readonly inRules?: RuleForm;
   /** For a name in a path that has no blanks or slashes: as in Vault, the HTTP API has no path for other names. */
   readonly isName?: boolean;
-  /** For names that can be spelled in several ways: returns the spelling that policies use. */
-  folded?(name: string): string;
+  /**
+   * For a text, or each text of a list, whose spellings have the same effect: returns the one that policies, approvers,
+   * the audit log and the handler get. The values of rules pass through it, too, with their "*". It must not throw.
+   */
+  readonly canonical?: (text: string) => string;
+  /** Like `canonical`, for a part of the path or a text that is shown as it was sent: only policies get the result. */
+  readonly folded?: (name: string) => string;
   /**
    * For a field that can be an id or a name: returns the other names of the same thing. A rule that refuses one of
    * them refuses all.
@@ -107,7 +112,7 @@ export interface FieldSpec {
  */
 export type Widening = 'growth' | 'enabling' | 'anything';
 
-/** How rules about parameters see a field that a hand-written route renames, nests, converts or adds. */
+/** How rules about parameters see a field that has several values, or that a route renames, nests, converts or adds. */
 interface RuleForm {
   /** Further names by which the route reads it. Refusals use the first. */
   readonly names?: readonly string[];
@@ -117,6 +122,12 @@ interface RuleForm {
   readonly sentValue?: (value: never, request: Payload) => unknown;
   /** Returns the field's values that a rule's value stands for; undefined if that is unknown. */
   readonly values?: (written: unknown) => readonly unknown[] | undefined;
+  /** For a text that the handler splits at its commas: each item has to be allowed. */
+  readonly isCommaList?: boolean;
+  /** For a list of messages with fields of the request: the rules for those fields apply to each item. */
+  readonly isBatch?: boolean;
+  /** For the fields that say whom a certificate is valid for: a name that is denied in one is denied in all. */
+  readonly isCertifiedName?: boolean;
   /** For bytes that clients send as JSON. */
   readonly isJson?: boolean;
   /** For `isSpread`: returns the fields, if they aren't simply the members of the value. */

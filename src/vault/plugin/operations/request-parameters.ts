@@ -2,8 +2,16 @@
  * Rules about parameters are written for the JSON that Vault's clients send, but they are checked against the
  * operation's message, so that HTTP and gRPC get the same decision. This file translates between the two.
  */
-import { booleanIn, isPayload, jsonObjectIn, type Payload } from '../../../lib/index.ts';
 import {
+  booleanIn,
+  bytesOfBase64,
+  integerIn,
+  isPayload,
+  jsonObjectIn,
+  type Payload,
+} from '../../../lib/index.ts';
+import {
+  CARRIED,
   type DeclaredParameters,
   durationValues,
   type ParameterField,
@@ -54,9 +62,22 @@ export function providedParameters(
     if (!isGiven) continue;
     if (field.isSpread === true)
       Object.assign(input, spreadParameters(membersOf(name, field, request)));
+    if (field.inRules?.isBatch === true && Array.isArray(value))
+      Object.assign(input, carriedParameters(spec, value.filter(isPayload)));
     if (scope !== 'none') input[policyName(name)] = unwrapped(field, value);
   }
   return input;
+}
+
+/** The values of a request's fields that arrive inside another field, such as the items of a batch. */
+export function carriedParameters(spec: MessageSpec, items: readonly Payload[]): Payload {
+  const carried = Object.entries(spec).flatMap(([name, { optional }]) => {
+    const values = [...new Set(items.map((item) => item[name]))].filter((value) =>
+      optional === true ? value !== undefined : !isDefault(value),
+    );
+    return values.length === 0 ? [] : [[CARRIED + policyName(name), values] as const];
+  });
+  return Object.fromEntries(carried);
 }
 
 /** Fields that have no declaration. Rules ignore case, so a name with several spellings has all their values. */
@@ -101,6 +122,7 @@ export function declaredParameters(
       label: sentNames[0] ?? canonical,
       scope: isInPath ? 'if-named' : own.includes(name) ? 'unlisted' : scope,
       partOf: whole && REBUILT + whole,
+      isCertifiedName: spec.inRules?.isCertifiedName,
       isUncheckedIn020: !isInPath && (name === 'path' || name === 'mount'),
     });
   }
@@ -126,16 +148,22 @@ function setAt(
 }
 
 function fieldOf(name: string, spec: FieldSpec): ParameterField {
-  const folded = POLICY_FIELDS.includes(name) ? policyText : spec.folded?.bind(spec);
+  const folded = POLICY_FIELDS.includes(name) ? policyText : (spec.canonical ?? spec.folded);
+  const isJson = spec.isJson === true || spec.inRules?.isJson === true;
   return {
     name: policyName(spec.olderNameFor ?? name),
     values: spec.inRules?.values ?? ((written) => valuesOf(name, spec, written)),
-    asJson: (value) =>
-      spec.isJson === true || spec.inRules?.isJson === true
-        ? parsed(value)
-        : jsonOf(spec.type, value),
+    asJson: (value) => (isJson ? parsed(value) : jsonOf(spec.type, value)),
     folded: spec.type === 'bool' ? flagText : folded,
+    isText: !isJson && hasTexts(spec.type),
+    isCommaList: spec.inRules?.isCommaList,
+    isCertifiedName: spec.inRules?.isCertifiedName,
   };
+}
+
+function hasTexts(type: FieldSpec['type'] | undefined): boolean {
+  if (typeof type !== 'object') return type === 'string';
+  return hasTexts('list' in type ? type.list : type.message['items']?.type);
 }
 
 /** Stands for "*" while a pattern is converted, because conversions leave letters alone. */
@@ -147,7 +175,7 @@ function valuesOf(name: string, spec: FieldSpec, written: unknown): readonly unk
   if (spec.httpOff !== undefined && /^-\d+s?$/.test(text)) return [spec.httpOff];
   if (isDuration(name)) return durationValues(written);
   if (name.endsWith('AtMs')) return [written, ...(durationValues(written) ?? [Date.parse(text)])];
-  if (spec.fromHttp === undefined) return [written];
+  if (spec.fromHttp === undefined) return [written, ...typedValues(spec.type, text)];
   try {
     const sent =
       typeof written === 'string' ? written.replace(/^\*(?=.)|(?<=.)\*$/g, WILDCARD) : written;
@@ -157,6 +185,13 @@ function valuesOf(name: string, spec: FieldSpec, written: unknown): readonly unk
     // The HTTP API refuses this value, so the rule means it as gRPC sends it.
     return [written];
   }
+}
+
+/** The usual form of a number such as "0x10", or of base 64 without its padding. */
+function typedValues(type: FieldSpec['type'], text: string): readonly unknown[] {
+  if (text === '') return [];
+  if (type === 'bytes') return [jsonOf(type, bytesOfBase64(text)) ?? text];
+  return type === 'uint32' || type === 'uint64' ? [integerIn(text) ?? text] : [];
 }
 
 function jsonOf(type: FieldSpec['type'], value: unknown): unknown {

@@ -294,16 +294,23 @@ export class WriteRunner {
     };
     const delegate: ProcedureContext['delegate'] = async (delegated) =>
       (await this.#handle(delegatedRequest(resolved, delegated))).payload;
-    const requireAllowed: ProcedureContext['requireAllowed'] = ({ exists, needsSudo }) => {
-      const known = { checksExistence: false, exists: () => exists, needsSudo: () => needsSudo };
+    const checkAgain = (known: Partial<typeof operation>) => {
       using storage = this.#deps.storage.view();
       checks.requireAllowed({ ...operation, ...known }, storage);
+    };
+    const requireAllowed: ProcedureContext['requireAllowed'] = ({ exists, needsSudo }) =>
+      checkAgain({ checksExistence: false, exists: () => exists, needsSudo: () => needsSudo });
+    const requireCarried: ProcedureContext['requireCarried'] = (...items) => {
+      const carried = operation.carriedParameters(items);
+      if (Object.keys(carried).length === 0) return;
+      checkAgain({ parameters: (sent) => ({ ...operation.parameters(sent), ...carried }) });
     };
     const context = Object.assign(new HandlerContext(this.#deps, resolved, undefined), {
       correlationId: request.correlationId,
       transact,
       delegate,
       requireAllowed,
+      requireCarried,
       recordDelivery: this.#deps.recordDelivery,
       admitCredentials: (wanted: object, source?: object) =>
         setting?.protection?.admitCredentials(wanted, source),

@@ -14,6 +14,7 @@ import {
   takeUse,
 } from '../../../../vault/index.ts';
 import { roleField } from '../../common-fields.ts';
+import { csrFields, namesIn } from '../carried-names.ts';
 import { certificateNames } from '../certificate-names.ts';
 import { refreshCrl } from '../crl/crl-job.ts';
 import { failure, refused } from '../errors.ts';
@@ -63,11 +64,13 @@ export const enroll: Operation = defineOperation({
   makesNew: true,
   takesUse: true,
   request: { mount, role, csr },
+  carriedFields: csrFields,
   response: enrollResponse,
   run: {
     kind: 'procedure',
     async handle(c, input) {
       const request = readRequestPem(input.csr);
+      c.requireCarried(...namesIn(request));
       const commonName = commonNameIn(request.subject);
       const { dns, emails, ips, uris, others } = request.altNames;
       if (others.length > 0)

@@ -31,6 +31,7 @@ import {
   withCsrExtensions,
   withheldRights,
 } from '../authority-limits.ts';
+import { namesIn } from '../carried-names.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { refused } from '../errors.ts';
 import { firstCertificate } from '../import-bundle.ts';
@@ -195,6 +196,7 @@ export const signIntermediate: Operation = defineOperation({
       const request = readRequestPem(requested.csr);
       requireFitting({ keyType: 'any', keyBits: 0 }, request.key);
       const commonName = requested.commonName || commonNameIn(request.subject);
+      c.requireCarried(...(requested.useCsrValues ? namesIn(request) : [{ commonName }]));
       const own = authorityNames({ ...requested, commonName });
       const names = requested.useCsrValues
         ? { subject: request.subject, altNames: request.altNames }

@@ -20,6 +20,7 @@ import {
 } from '../../../../vault/index.ts';
 import { roleField } from '../../common-fields.ts';
 import { otherNameOf, type WantedNames } from '../allowed-names.ts';
+import { addressesAmong, altNamesIn } from '../carried-names.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { refused } from '../errors.ts';
 import {
@@ -99,6 +100,7 @@ export const issue = (isLenient = false): Operation =>
       async handle(c, request) {
         const requested = withoutEmptyTexts(request);
         requireForm(requested);
+        c.requireCarried(addressesAmong(requested.commonName, ...requested.altNames));
         const rules = await roleOf(c, requested.role);
         const isAny = rules.keyType === 'any';
         if (isAny && requested.keyType === '')
@@ -154,6 +156,12 @@ export const sign = (isLenient = false): Operation =>
           serialNumber: requested.serialNumber || (serialNumber[0] ?? ''),
           userIds: requested.userIds.length > 0 ? requested.userIds : userId,
         };
+        const { commonName, altNames } = wanted.names;
+        c.requireCarried(
+          { commonName, serialNumber: wanted.serialNumber, userIds: wanted.userIds },
+          addressesAmong(commonName, ...altNames.dns),
+          rules.useCsrSans ? altNamesIn(request, [commonName]) : {},
+        );
         return await issueTo(c, wanted, answer);
       },
     },

@@ -20,7 +20,7 @@ import { mount, sentPem, unixSeconds, warnings } from '../messages.ts';
 import { readRecord, type WriteIn } from '../mount-records.ts';
 import type { RevocationRecord } from '../records.ts';
 import { revoke } from '../revocations.ts';
-import { formatSerial, pathOfSerial, serialIn } from '../serial-number.ts';
+import { formatSerial, pathOfSerial, serialDigits, serialIn } from '../serial-number.ts';
 
 const request = {
   mount,
@@ -28,6 +28,7 @@ const request = {
     type: 'string',
     max: 128,
     httpName: 'serial_number',
+    folded: (text: string) => serialIn(text) ?? serialDigits(text),
     about: 'Its serial number, such as "4f:01:…"',
   },
   certificate: sentPem("The certificate itself in PEM, for one that isn't stored"),
@@ -99,6 +100,7 @@ async function revokeRequested(
   if (serial !== '' && certificate !== '')
     throw refused('Send serial_number or certificate, not both');
   const provided = certificate === '' ? undefined : firstCertificate(certificate);
+  c.requireCarried({ serial: provided?.serial });
   const responseOf = (record: RevocationRecord | undefined) =>
     record === undefined
       ? { warnings: [EXPIRED] }

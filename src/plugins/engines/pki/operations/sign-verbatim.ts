@@ -8,6 +8,7 @@ import {
 } from '../../../../formats/x509/index.ts';
 import { asBuffer, derValues } from '../../../../lib/index.ts';
 import { changedFields, defineOperation, type Operation } from '../../../../vault/index.ts';
+import { csrFields, namesIn } from '../carried-names.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { signPlanned } from '../issue-certificate.ts';
 import { requireSigning } from '../issuers.ts';
@@ -69,6 +70,7 @@ export const signVerbatim = (isLenient = false): Operation =>
       removeRootsFromChain: leafFields.removeRootsFromChain,
       format: leafFields.format,
     },
+    carriedFields: csrFields,
     response: leafResponse,
     run: {
       kind: 'procedure',
@@ -77,6 +79,7 @@ export const signVerbatim = (isLenient = false): Operation =>
         const form = { ...requested, privateKeyFormat: '' };
         requireForm(form);
         const request = readRequestPem(requested.csr);
+        c.requireCarried(...namesIn(request));
         const { result: plan } = await c.transact((storage) => {
           const at = { storage, mount: c.mount };
           const role: Role = requested.role === '' ? anyRole : requireRole(at, requested.role);

@@ -43,6 +43,7 @@ export const formFields = {
   saltLength: {
     type: 'string',
     max: 16,
+    canonical: (text: string) => text.toLowerCase().replace(/^0+(?=\d+$)/, ''),
     about:
       'Salt length for PSS: "auto" (default: the maximum when signing, any when verifying), "hash" or a number of bytes',
   },
@@ -124,12 +125,11 @@ const marshalings: Readonly<Record<string, boolean>> = { '': false, asn1: false,
 function saltBytes(
   type: KeyType,
   hash: HashName,
-  requested: string,
+  wanted: string,
   use: 'sign' | 'verify',
 ): number | undefined {
   const digestBytes = DIGEST_BYTES[hash];
   const most = modulusBytes(type) - digestBytes - 2;
-  const wanted = requested.toLowerCase();
   if (wanted === '' || wanted === 'auto') return use === 'sign' ? most : undefined;
   if (wanted === 'hash') return digestBytes;
   const bytes = /^\d{1,4}$/.test(wanted) ? Number(wanted) : Number.NaN;

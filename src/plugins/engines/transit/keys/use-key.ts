@@ -32,10 +32,8 @@ export class KeyInUse {
    * (Bleichenbacher), so keys that were created here never allow it.
    * @throws StrongroomError `request.invalid`
    */
-  usesPkcs1(paddingScheme: string): boolean {
-    if (paddingScheme === '') return false;
-    const scheme = paddingScheme.toLowerCase();
-    if (scheme === 'oaep') return false;
+  usesPkcs1(scheme: string): boolean {
+    if (scheme === '' || scheme === 'oaep') return false;
     if (scheme !== 'pkcs1v15') throw invalid('the padding scheme must be "oaep" or "pkcs1v15"');
     if (this.record.mayUsePkcs1 === true) return true;
     throw invalid(

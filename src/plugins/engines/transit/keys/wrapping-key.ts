@@ -57,9 +57,14 @@ const hashes: Readonly<Record<string, HashName>> = {
   SHA512: 'sha512',
 };
 
+export const hashField = {
+  type: 'string',
+  max: 8,
+  canonical: (name: string) => name.toUpperCase(),
+} as const;
+
 /** The hash function for encrypting the AES key, by its name in requests. @throws StrongroomError `request.invalid` */
-export function wrappingHash(named: string): HashName {
-  const name = named.toUpperCase();
+export function wrappingHash(name: string): HashName {
   const hash = Object.hasOwn(hashes, name) ? hashes[name] : undefined;
   if (hash === undefined) throw invalid(`unknown hash function ${JSON.stringify(name)}`);
   return hash;

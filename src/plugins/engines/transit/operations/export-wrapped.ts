@@ -5,7 +5,7 @@ import { invalid, refused } from '../keys/faults.ts';
 import { type KeyRecord, readVersion } from '../keys/key-record.ts';
 import { isRsa, pairTypeOf } from '../keys/key-type.ts';
 import { useKey } from '../keys/use-key.ts';
-import { wrappedFor, wrappingHash } from '../keys/wrapping-key.ts';
+import { hashField, wrappedFor, wrappingHash } from '../keys/wrapping-key.ts';
 import { ENGINE, keyFields } from '../messages.ts';
 import { usable } from './change-key.ts';
 import { exportedKeyFields, versionField, versionsRequested } from './export.ts';
@@ -27,7 +27,7 @@ export function exportWrappedOperation(): Operation {
       ...keyFields,
       destination: { ...keyFields.name, about: 'An RSA key for wrapping; a public key is enough' },
       version: versionField,
-      hash: { type: 'string', max: 8, about: 'Like `hashFunction` of an import; empty: SHA256' },
+      hash: { ...hashField, about: 'Like `hashFunction` of an import; empty: SHA256' },
     },
     response: {
       ...exportedKeyFields,

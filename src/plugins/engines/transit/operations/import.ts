@@ -22,7 +22,7 @@ import {
   requireLength,
 } from '../keys/new-key-record.ts';
 import { addVersion, bytesMaterial, pairMaterial, publicMaterial } from '../keys/new-version.ts';
-import { pemOf, unwrapped, wrappingHash, wrappingKey } from '../keys/wrapping-key.ts';
+import { hashField, pemOf, unwrapped, wrappingHash, wrappingKey } from '../keys/wrapping-key.ts';
 import { ENGINE, keyFields } from '../messages.ts';
 import { usable } from './change-key.ts';
 import { keys } from './keys.ts';
@@ -35,8 +35,7 @@ const material = {
     about: 'A public key in PEM, if the private key stays elsewhere or is imported later',
   },
   hashFunction: {
-    type: 'string',
-    max: 8,
+    ...hashField,
     about:
       'The hash with which the AES key was encrypted: "SHA1", "SHA224", "SHA256" (default), "SHA384" or "SHA512"',
   },
