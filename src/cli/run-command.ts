@@ -14,6 +14,7 @@ export async function runCommand(
   { io, options }: Invocation,
   args: readonly string[],
 ): Promise<number> {
+  if (row.flags?.['-f, --field <name>'] !== undefined) requireUsableField(options);
   let status: number = exitStatus.ok;
   const run = async (invocation: Invocation) => {
     await using cli = await Cli.open(invocation, row);
@@ -38,6 +39,17 @@ export async function runCommand(
     return exitStatus.ok;
   } else await run({ io, options });
   return status;
+}
+
+/** Refuses a `--field` that no response can have, before a request creates a secret that nobody would see. */
+function requireUsableField(options: Invocation['options']): void {
+  const field = options.text('field');
+  if (field === undefined) return;
+  if (!/^[^-=]/.test(field)) throw usageError('--field needs the name of a field');
+  if (options.has('wrap-ttl') && !/^wrap(?:ping|ped)_/.test(field))
+    throw usageError(`Cannot print the field ${JSON.stringify(field)} of a wrapped response`, {
+      next: 'use --field wrapping_token, or leave out --wrap-ttl',
+    });
 }
 
 async function runOperation(

@@ -67,6 +67,28 @@ describe('commands that name a path', () => {
     expect(await printed('write transit/keys/k -f ttl')).toBe('90');
   });
 
+  it.each([
+    'write -f -field=ttl a/b',
+    'write -field ttl -f a/b',
+    'write -f=true --field=ttl a/b',
+    '--namespace team write -f -field=ttl a/b',
+    'patch -f -field=ttl a/b',
+  ])('take -f before another flag as force: %s', async (line) => {
+    expect((await run(line.split(' '), { 'PUT a/b': answer, 'PATCH a/b': answer })).out).toBe('90');
+  });
+
+  it.each([
+    'write --field= a/b',
+    'write --field --format=json a/b',
+    'write -f=ttl a/b',
+    'write --wrap-ttl=1m --field=ttl a/b',
+    'token create -f --policy=a',
+  ])('send nothing if the field cannot be printed: %s', async (line) => {
+    const { calls, err } = await run(line.split(' '), { 'PUT a/b': answer });
+    expect(calls).toEqual([]);
+    expect(err).toContain('--field');
+  });
+
   it('turn a repeated key into a list, also next to a whole document', async () => {
     const answers = { 'PUT auth/userpass/users/ana': {} };
     const written = await run(

@@ -38,19 +38,13 @@ export function normaliseFlags(args: readonly string[]): string[] {
 
 /**
  * Whether an argument is the flag of `vault write -f PATH`, which allows a request without data and is not needed here.
- * `-f` is also short for `--field`, which it stays if it has a value and another argument can be the path.
+ * `-f` is short for `--field` only before a plain name, which no flag, path or data can be.
  */
 function isForce(args: readonly string[], at: number): boolean {
-  if (args[0] !== 'write' && args[0] !== 'patch') return false;
-  if (args[at] !== '-f') return /^--?force$/.test(args[at] ?? '') && !args[at - 1]?.startsWith('-');
-  const isValue = (index: number) => {
-    const [, name] = /^--([^=]+)$/.exec(args[index - 1] ?? '') ?? [];
-    return name !== undefined && !isSwitch(name);
-  };
-  const paths = args.flatMap((arg, index) =>
-    /^[^-@=][^=]*\//.test(arg) && !isValue(index) ? [index] : [],
-  );
-  return at === args.length - 1 || paths.join() === String(at + 1);
+  const command = args.find((arg) => strongroomCommands.has(arg));
+  if (command !== 'write' && command !== 'patch') return false;
+  if (args[at] === '-f') return !/^[^-@/=][^/=]*$/.test(args[at + 1] ?? '');
+  return /^(?:-f|--?force)(?:=true|=false)?$/.test(args[at] ?? '');
 }
 
 /** `-renewable=false` becomes `--no-renewable`, and `-orphan=false` is dropped. */
