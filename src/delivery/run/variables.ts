@@ -27,6 +27,13 @@ const RISKY_FAMILIES =
 
 type Fields = Readonly<Record<string, unknown>>;
 
+interface Source {
+  readonly secret: SecretFields;
+  readonly field: string;
+  /** The variable's name before its invalid characters are replaced. */
+  readonly wanted: string;
+}
+
 export interface Variables {
   readonly values: Readonly<Record<string, string>>;
   /** Names of fields that were left out, because such a variable would change how a program works. */
@@ -46,41 +53,49 @@ export function variablesOf(
   { secrets, variables }: WantedSecrets,
   fieldsOf: ReadonlyMap<string, Fields>,
 ): Variables {
-  const values: Record<string, string> = {};
+  const values = new Map<string, string>();
   const refused: string[] = [];
-  for (const secret of secrets) {
-    for (const [name, field] of namesIn(secret, fieldsOf.get(locationText(secret)) ?? {})) {
-      const value = fieldsOf.get(locationText(secret))?.[field];
-      if (isRiskyName(name)) refused.push(name);
-      else values[name] = toVariableValue(name, value, secret, field);
-    }
+  for (const [name, { secret, field }] of sourcesOf(secrets, fieldsOf)) {
+    const value = fieldsOf.get(locationText(secret))?.[field];
+    if (isRiskyName(name)) refused.push(name);
+    else values.set(name, toVariableValue(name, value, secret, field));
   }
   for (const [name, location] of Object.entries(variables)) {
     const fields = fieldsOf.get(locationText(location)) ?? {};
     if (!Object.hasOwn(fields, location.field)) throw noSuchField(location, location.field, fields);
-    values[name] = toVariableValue(name, fields[location.field], location, location.field);
+    values.set(name, toVariableValue(name, fields[location.field], location, location.field));
   }
-  return { values, refused: [...new Set(refused)].filter((name) => !Object.hasOwn(values, name)) };
+  return {
+    values: Object.fromEntries(values),
+    refused: refused.filter((name) => !values.has(name)),
+  };
 }
 
-/** The field for each variable. */
-function namesIn(secret: SecretFields, fields: Fields): ReadonlyMap<string, string> {
-  const names = new Map<string, string>();
-  if (secret.field !== undefined && !Object.hasOwn(fields, secret.field))
-    throw noSuchField(secret, secret.field, fields);
-  for (const field of secret.field === undefined ? Object.keys(fields) : [secret.field]) {
-    const cased = secret.isUpperCase ? field.toUpperCase() : field;
-    const name = `${secret.prefix}${cased}`.replace(/[^A-Za-z0-9_]/g, '_').replace(/^(?=\d)/, '_');
-    const other = names.get(name);
-    if (other !== undefined) {
-      throw new StrongroomError(
-        'cli.usage',
-        `Cannot turn the fields of ${locationText(secret)} into variables: ${JSON.stringify(other)} and ${JSON.stringify(field)} would both be ${name}; list them individually`,
-      );
+/** The field for each variable. A later secret overrides a field only by the same name, never by a converted one. */
+function sourcesOf(
+  secrets: readonly SecretFields[],
+  fieldsOf: ReadonlyMap<string, Fields>,
+): ReadonlyMap<string, Source> {
+  const sources = new Map<string, Source>();
+  for (const secret of secrets) {
+    const fields = fieldsOf.get(locationText(secret)) ?? {};
+    if (secret.field !== undefined && !Object.hasOwn(fields, secret.field))
+      throw noSuchField(secret, secret.field, fields);
+    for (const field of secret.field === undefined ? Object.keys(fields) : [secret.field]) {
+      const wanted = secret.prefix + (secret.isUpperCase ? field.toUpperCase() : field);
+      const name = wanted.replace(/[^A-Za-z0-9_]/g, '_').replace(/^(?=\d)/, '_');
+      const other = sources.get(name);
+      if (other !== undefined && (other.secret === secret || other.wanted !== wanted)) {
+        const paths = new Set([other.secret, secret].map(locationText));
+        throw new StrongroomError(
+          'cli.usage',
+          `Cannot turn the fields of ${[...paths].join(' and ')} into variables: ${JSON.stringify(other.field)} and ${JSON.stringify(field)} would both be ${name}; list them individually`,
+        );
+      }
+      sources.set(name, { secret, field, wanted });
     }
-    names.set(name, field);
   }
-  return names;
+  return sources;
 }
 
 function noSuchField(location: SecretLocation, field: string, fields: Fields): StrongroomError {

@@ -78,6 +78,23 @@ describe('the variables of a program', () => {
     );
   });
 
+  it('are overridden by a later secret only if its field has the same name', () => {
+    const valuesOf = (first: string, second: string) => {
+      const fields = new Map([
+        ['secret/a', { [first]: '1' }],
+        ['secret/b', { [second]: '2' }],
+      ]);
+      const secrets = [whole('secret/a'), whole('secret/b')];
+      return Object.entries(variablesOf({ secrets, variables: {} }, fields).values);
+    };
+    expect(valuesOf('a-b', 'a-b')).toEqual([['a_b', '2']]);
+    expect(valuesOf('__proto__', '__proto__')).toEqual([['__proto__', '2']]);
+    expect(() => valuesOf('пароль', 'сервер')).toThrow(
+      'secret/a and secret/b into variables: "пароль" and "сервер" would both be ______',
+    );
+    expect(() => valuesOf('1a', '_1a')).toThrow('would both be _1a');
+  });
+
   it('are added to the existing environment, without its credentials for the vault', () => {
     const own = { PATH: '/bin', A: 'own', STRONGROOM_TOKEN: 't', JWT: 'j', VAULT_ID_TOKEN: 'i' };
     const usual = { onlySecrets: false, keepsOwn: false, hidden: ['JWT'], tokens: [] };
