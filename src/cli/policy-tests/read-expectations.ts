@@ -1,6 +1,7 @@
 import { basename, dirname, resolve } from 'node:path';
 import { isMap, isScalar, LineCounter, parseDocument } from 'yaml';
 import * as z from 'zod';
+import { keepNumberTexts } from '../../formats/yaml/index.ts';
 import { nearestWord, type Payload, StrongroomError, schemaFault } from '../../lib/index.ts';
 import { usageError } from '../errors/usage.ts';
 import { readLines } from '../input/secret-text.ts';
@@ -60,6 +61,7 @@ export function readExpectations(file: string): Expectations {
   const [fault] = isPolicy(file) ? [] : document.errors;
   if (fault !== undefined)
     throw unusable(file, lines.linePos(fault.pos[0]).line, firstLine(fault.message));
+  keepNumberTexts(document);
   const input: unknown = document.toJS();
   const parsed = fileSchema.safeParse(input);
   if (!parsed.success) {

@@ -1,5 +1,11 @@
 import { isCollection, isMap, isScalar, isSeq } from 'yaml';
-import { durationMs, jsonFault, type Payload, unknownWord } from '../../lib/index.ts';
+import {
+  durationMs,
+  jsonFault,
+  type Payload,
+  stringifyExactly,
+  unknownWord,
+} from '../../lib/index.ts';
 import {
   type FieldSpec,
   fileNames,
@@ -54,7 +60,7 @@ export function readValue(source: YamlSource, member: Member & Declared): unknow
   const text = isScalar(node) ? node.source : undefined;
   const type = plainType(spec);
   if (spec.isJson) {
-    if (isCollection(node)) return JSON.stringify(node);
+    if (isCollection(node)) return stringifyExactly(node);
     return text && jsonFault(text) ? refuse('valid JSON or YAML data') : text;
   }
   if (type === 'uint32' || type === 'uint64') {

@@ -1,5 +1,6 @@
 import { isAlias, isMap, isNode, isScalar, LineCounter, parseDocument, visit } from 'yaml';
-import { StrongroomError, spacingFault } from '../../lib/index.ts';
+import { keepNumberTexts } from '../../formats/yaml/index.ts';
+import { jsonFault, parseExactly, StrongroomError, spacingFault } from '../../lib/index.ts';
 import { readRequiredLines } from '../input/secret-text.ts';
 
 export interface Member {
@@ -33,6 +34,14 @@ export class YamlSource {
       throw this.fault(line, `it is not valid YAML (${error.code}): ${cause}`);
     }
     visit(document, { Node: (_, node) => this.#check(node) });
+    keepNumberTexts(document);
+    visit(document, {
+      Scalar(_, node) {
+        const { value, source = '' } = node;
+        // An export writes a number such as 1.10 with a tag.
+        if (typeof value === 'number' && !jsonFault(source)) node.value = parseExactly(source);
+      },
+    });
     this.root = document.contents;
   }
 

@@ -1,5 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import { type Document, isMap, isNode, isScalar, LineCounter, parseDocument } from 'yaml';
+import { keepNumberTexts } from '../../formats/yaml/index.ts';
 import { homePath, StrongroomError, unknownWord } from '../../lib/index.ts';
 import type { RunFile } from './run-file.ts';
 import {
@@ -70,6 +71,7 @@ export function runSettings({ path, text }: RunFile, requested: string | undefin
     const offset = positionIn(document, at);
     return invalid(path, offset === undefined ? undefined : lines.linePos(offset).line, why);
   };
+  keepNumberTexts(document);
   const raw = (document.toJS({ maxAliasCount: 100 }) ?? {}) as unknown;
   const file = fieldsIn(raw, [], [...perEnvironment, 'environment', 'environments'], fault);
   const named = optionalText(file['environment'], ['environment'], fault);

@@ -1,14 +1,20 @@
 import { Document, type ScalarTag, visit } from 'yaml';
 import { plainNumber } from '../../lib/index.ts';
 
-/** A YAML tag that prints large numbers unquoted, although they are stored as text to keep all their digits. */
-const exactNumber: ScalarTag = {
+/**
+ * Prints numbers such as 1.10 unquoted, although they are stored as text to keep all their digits.
+ * @param isTagged whether they get a tag, without which `keepNumberTexts` would make texts of them.
+ */
+const exactNumber = (isTagged: boolean): ScalarTag => ({
   tag: 'tag:yaml.org,2002:float',
   default: true,
   identify: (value) => plainNumber(value) !== value,
   resolve: (text) => text,
-  stringify: ({ value }) => String(plainNumber(value)),
-};
+  stringify({ value }) {
+    const text = String(plainNumber(value));
+    return isTagged ? `${/^-?\d+$/.test(text) ? '!!int' : '!!float'} ${text}` : text;
+  },
+});
 
 /** Characters that some YAML parsers reject, or read as a line break, unless they are escaped. */
 const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
@@ -24,7 +30,7 @@ export function yamlOf(document: unknown, { folds = true } = {}): string {
   const yaml = new Document(document, {
     compat: 'yaml-1.1',
     aliasDuplicateObjects: folds,
-    customTags: (tags) => [exactNumber, ...tags],
+    customTags: (tags) => [exactNumber(!folds), ...tags],
   });
   visit(yaml, {
     Scalar(_key, node) {
@@ -39,6 +45,20 @@ export function yamlOf(document: unknown, { folds = true } = {}): string {
   return yaml
     .toString(folds ? {} : { lineWidth: 0, blockQuote: 'literal' })
     .replace(UNPRINTABLE, escaped);
+}
+
+/**
+ * Makes a text of each unquoted value or name that YAML would change by reading it as a number, such as the account
+ * 012345678901, the version 1.10 and the commit 1234e56. A number with a tag stays one.
+ */
+export function keepNumberTexts(document: Document): void {
+  visit(document, {
+    Scalar(_key, node) {
+      const { value, source, tag } = node;
+      if (typeof value === 'number' && tag === undefined && String(value) !== source)
+        node.value = source;
+    },
+  });
 }
 
 function escaped(char: string): string {

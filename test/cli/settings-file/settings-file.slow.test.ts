@@ -454,3 +454,20 @@ it('--keys exports the configuration of keys and issuers, whose drift an apply u
   await apply(file);
   expect((await config(v, 'export --keys')).out).toBe(file);
 });
+
+it('keeps the text of unquoted numbers in JSON fields, and exports numbers as numbers', async () => {
+  await apply(`sys/auth/jwt:
+  type: jwt
+auth/jwt/role/ci:
+  role_type: jwt
+  user_claim: sub
+  bound_claims:
+    007: [012345678901, 1.10, 1234e56, 0x1F, 7310000000000000101]
+    numbers: [5, !!float 1.10, !!int 7310000000000000101]
+`);
+  const { out } = await config(v, 'export');
+  expect(out.replace(/\s+/g, ' ')).toContain(
+    '"007": - "012345678901" - "1.10" - "1234e56" - "0x1F" - "7310000000000000101" numbers: - 5 - !!float 1.10 - !!int 7310000000000000101',
+  );
+  expect((await config(v, 'diff', out)).status).toBe(0);
+});

@@ -45,6 +45,14 @@ describe('the file of a project', () => {
     });
   });
 
+  it('keeps the text of unquoted numbers', () => {
+    const text = 'command: [deploy, 1.10]\nenvironments:\n  007: { namespace: 012345678901 }';
+    expect(settings(text, '007')).toMatchObject({
+      command: ['deploy', '1.10'],
+      namespace: '012345678901',
+    });
+  });
+
   it('adds settings for a named environment', () => {
     const prod = settings(whole, 'prod');
     expect(prod).toMatchObject({

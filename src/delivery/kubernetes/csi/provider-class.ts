@@ -1,5 +1,6 @@
-import { parse } from 'yaml';
+import { parseDocument } from 'yaml';
 import { z } from 'zod';
+import { keepNumberTexts } from '../../../formats/yaml/index.ts';
 import { isTrue, StrongroomError, schemaFault } from '../../../lib/index.ts';
 
 const flag = z
@@ -7,8 +8,10 @@ const flag = z
   .transform((value) => isTrue(String(value)))
   .default(false);
 const mode = z
-  .union([z.number().int(), z.string().regex(/^[0-7]{1,4}$/, 'is not a file mode')])
-  .transform((value) => (typeof value === 'string' ? Number.parseInt(value, 8) : value))
+  .union([z.number().int(), z.string().regex(/^(?:0o)?[0-7]{1,4}$/, 'is not a file mode')])
+  .transform((value) =>
+    typeof value === 'string' ? Number.parseInt(value.replace('o', ''), 8) : value,
+  )
   .refine((value) => value >= 0 && value <= 0o777, 'is not a file mode');
 
 const fileName = z
@@ -108,9 +111,10 @@ export function readProviderClass(attributes: string): ProviderClass {
 function objectsIn(text: string): readonly MountedObject[] {
   let found: unknown;
   try {
-    // Kubernetes reads YAML 1.1, where a leading 0 is enough to make a mode octal.
-    const octal = text.replace(/(\bfilePermission["']?\s*:\s*)0(?=[0-7]+\b)/g, '$10o');
-    found = parse(octal, { maxAliasCount: 0 });
+    const document = parseDocument(text);
+    if (document.errors[0] !== undefined) throw document.errors[0];
+    keepNumberTexts(document);
+    found = document.toJS({ maxAliasCount: 0 });
   } catch (error) {
     throw invalid(`"objects" is not valid YAML: ${(error as Error).message.split('\n')[0]}`);
   }
