@@ -20,6 +20,7 @@ import { FollowedChanges } from './changes/followed-changes.ts';
 import type { AgentConfig } from './config/agent-config.ts';
 import { logNotices } from './log-notices.ts';
 import { startListeners } from './proxy/start-listeners.ts';
+import { IssuedCertificates } from './reads/issued-certificates.ts';
 import { ReadGate } from './reads/read-gate.ts';
 import { SharedReads } from './reads/shared-reads.ts';
 import { StaleMonitor } from './reads/stale-monitor.ts';
@@ -142,8 +143,11 @@ async function supply(
   const failuresMax = endsOnFailure ? timesMax : undefined;
   const broke = deferred<never>();
   broke.promise.catch(() => {});
+  const { addresses, namespace = '' } = config.connection;
+  const issued = new IssuedCertificates(`${addresses.join()} ${namespace}`);
   const reads = new SharedReads({
     ...shared,
+    issued,
     session,
     follow: changes.follow,
     diskCache: cache && new CachedReads(cache),
@@ -155,7 +159,7 @@ async function supply(
   const commands = new Commands(shared);
   const program = programOf(config, shared);
   const renderings = [
-    ...fileRenderings(config.templates, { ...shared, reads, commands }),
+    ...fileRenderings(config.templates, { ...shared, reads, issued, commands }),
     ...variableRenderings(config.variables, { ...shared, reads, program }),
   ];
   const sinks = config.sinks.map((sink) => new TokenSink({ ...shared, config: sink }));

@@ -35,7 +35,7 @@ export interface ConsulTemplateOptions {
 
 /**
  * Returns the data for a need, or undefined while there is none: the body of a response (`VaultResponse.body`), or the
- * bytes of a file. For a certificate, this can also be the bytes of a file that contains it with its key.
+ * bytes of a file. For a certificate, this can also be a text with its parts.
  */
 export type Known = (need: Need) => unknown;
 

@@ -13,3 +13,4 @@ export {
   mountRequest,
   requestOf,
 } from './request-of-need.ts';
+export { certificatePartsOf } from './responses.ts';

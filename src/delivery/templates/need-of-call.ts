@@ -23,6 +23,9 @@ export function needOfCall(reader: Reader, values: readonly Value[]): Need | und
   }
   const input = pairs.filter((pair) => pair !== '').map(pairOf);
   const written = Object.fromEntries(input);
+  // Otherwise each retry would issue another certificate that can't be used.
+  if (reader === 'pkiCert' && written['format'] === 'der')
+    throw new TypeError('it needs PEM: use secret for the format der');
   if (reader === 'pkiCert') return { kind: 'certificate', path: pathOf(path), written };
   // Arguments mean a write, even if they are empty.
   return { kind: 'secret', path: pathOf(path), ...(pairs.length > 0 ? { written } : {}) };

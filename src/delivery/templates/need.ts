@@ -6,7 +6,7 @@ export type Need =
   | { readonly kind: 'secret'; readonly path: string; readonly written?: Written }
   /** The names in a folder. */
   | { readonly kind: 'list'; readonly path: string }
-  /** A certificate with its key, which is requested again shortly before it expires. */
+  /** A certificate, which is requested again shortly before it expires. */
   | { readonly kind: 'certificate'; readonly path: string; readonly written: Written }
   | { readonly kind: 'file'; readonly path: string };
 

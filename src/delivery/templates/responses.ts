@@ -92,25 +92,34 @@ export function textOfFile(content: unknown): string {
 
 const PEM = /-----BEGIN ([A-Z0-9 ]+)-----[^-]*-----END \1-----/g;
 
-/**
- * A certificate with its key, from a response of the PKI engine or the text of a file.
- * @throws TypeError if it is not a certificate.
- */
+/** What `pkiCert` returns. Each text is PEM, or empty. */
+type CertificateParts = { Cert: string; Key: string; CA: string; CAChain: string[] };
+
+/** @throws TypeError if it is not a certificate. */
 export function certificateOf(label: string, response: unknown): GoStruct {
-  const found = { Cert: '', Key: '', CA: '', CAChain: [] as string[] };
-  for (const [pem, kind = ''] of pemsIn(response).matchAll(PEM)) {
-    const text = `${pem.replaceAll('\r', '')}\n`;
-    if (kind.endsWith('PRIVATE KEY')) found.Key = text;
-    else if (!isAuthority(text)) found.Cert = text;
-    else {
-      if (found.CA === '') found.CA = text;
-      if (!found.CAChain.includes(text)) found.CAChain.push(text);
-    }
-  }
-  const certificate: GoStruct = new GoStruct(label, found, {
+  const certificate: GoStruct = new GoStruct(label, certificatePartsOf(response), {
     Data: goFunction([], () => certificate),
   });
   return certificate;
+}
+
+/**
+ * A certificate with its CAs, and its key unless a CSR was signed, from a response of the PKI engine or a text.
+ * @throws TypeError if it is not a certificate.
+ */
+export function certificatePartsOf(response: unknown): CertificateParts {
+  const found = { Cert: '', Key: '' };
+  const authorities = new Set<string>();
+  for (const [pem, kind = ''] of pemsIn(response).matchAll(PEM)) {
+    const text = `${pem.replaceAll('\r', '')}\n`;
+    if (kind.endsWith('PRIVATE KEY')) found.Key = text;
+    else if (isAuthority(text)) authorities.add(text);
+    else found.Cert = text;
+  }
+  const chain = [...authorities];
+  // The certificate that was signed may be that of a CA.
+  found.Cert ||= chain.shift() ?? '';
+  return { ...found, CA: chain[0] ?? '', CAChain: chain };
 }
 
 function pemsIn(response: unknown): string {

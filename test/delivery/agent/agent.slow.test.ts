@@ -1,5 +1,6 @@
+import { execFileSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { statSync, writeFileSync } from 'node:fs';
+import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { kv1Engine } from '../../../src/plugins/engines/index.ts';
@@ -253,5 +254,41 @@ describe('an agent', () => {
     expect(new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))).toBe(true);
     expect(await start().ended).toBe(0);
     expect(texts()).toEqual([certificate, key]);
+  });
+
+  it('reuses a certificate after a restart only for the request that it answered', async () => {
+    await ground.write('sys/mounts/ca', { type: 'pki' });
+    await ground.write('ca/root/generate/internal', { common_name: 'CA', key_type: 'ec' });
+    await ground.write('ca/roles/any', { allow_any_name: true, ttl: '1h', key_type: 'ec' });
+    await ground.write('sys/policies/acl/ca', {
+      policy: 'path "ca/*" { capabilities = ["update"] }',
+    });
+    await ground.write('auth/approle/role/both', { token_policies: 'ca', token_ttl: '1h' });
+    const { folder, login } = await ground.role('both');
+    const request = 'req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=signed';
+    execFileSync('openssl', `${request} -keyout key -out csr`.split(' '), {
+      cwd: folder,
+      stdio: 'ignore',
+    });
+    const pemOf = (name: string) =>
+      `{{ with pkiCert "ca/issue/any" "common_name=${name}" }}{{ .Cert }}{{ .Key }}{{ end }}`;
+    const signed = `{{ with file "${folder}/csr" }}{{ (pkiCert "ca/sign/any" (print "csr=" .)).Cert }}{{ end }}`;
+    const destination = join(folder, 'all.pem');
+    const certificates = async (second: string) => {
+      const contents = JSON.stringify([pemOf('server'), pemOf(second), signed].join('|'));
+      const template = `template {\ncontents = ${contents}\ndestination = "${destination}"\n}`;
+      expect(await startAgent(folder, `exit_after_auth = true\n${login}\n${template}`).ended).toBe(
+        0,
+      );
+      return textOf(destination).split('|');
+    };
+    const first = await certificates('client');
+    const subjectOf = (pem = '') => new X509Certificate(pem).subject;
+    expect(first.map(subjectOf)).toEqual(['CN=server', 'CN=client', 'CN=signed']);
+    expect(await certificates('client')).toEqual(first);
+    const [server, renamed, same] = await certificates('renamed');
+    expect([server, subjectOf(renamed), same]).toEqual([first[0], 'CN=renamed', first[2]]);
+    rmSync(destination);
+    expect((await certificates('renamed')).filter((pem) => first.includes(pem))).toEqual([]);
   });
 });

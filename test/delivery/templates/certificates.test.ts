@@ -29,6 +29,11 @@ test('a certificate comes with its key and authority, from an answer and from a 
   expect(rendered(Buffer.from(file))).toBe(`${leaf}${key}${authority}1true`);
 });
 
+test('a format that cannot be used is refused before a certificate is issued', () => {
+  const template = new ConsulTemplate('{{ pkiCert "pki/issue/web" "format=der" }}', { env: {} });
+  expect(() => template.render(() => undefined)).toThrow('it needs PEM');
+});
+
 test('an invalid certificate is reported without its content', () => {
   const broken = '-----BEGIN CERTIFICATE-----\nc2VjcmV0\n-----END CERTIFICATE-----';
   expect(() => rendered(broken)).toThrow('line 1: pkiCert: the response is not a certificate');

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import {
   noticeIn,
@@ -8,8 +9,7 @@ import {
   type VaultResponse,
 } from '../../../client/vault-http/index.ts';
 import { consistencyHeader, StrongroomError } from '../../../lib/index.ts';
-import { type Need, requestOf } from '../../templates/index.ts';
-import { certificateIn } from './certificate.ts';
+import { certificatePartsOf, type Need, requestOf } from '../../templates/index.ts';
 import { AbsentSecret, type Answer, deletionMsOf } from './found.ts';
 import { type Mount, MountLookup } from './mount-lookup.ts';
 import { leaseIn } from './renew-lease.ts';
@@ -22,8 +22,6 @@ interface VaultSecret {
 }
 
 interface ReadOptions {
-  /** Files that were rendered from it before. A certificate in them is reused while it is valid. */
-  readonly texts?: readonly string[];
   /** The revision of a reported change, which the response must include. */
   readonly since?: number | undefined;
   readonly retriesMax?: number | undefined;
@@ -51,14 +49,9 @@ export class SecretReader {
     need: Need,
     token: string,
     signal: AbortSignal,
-    { texts = [], since = 0, retriesMax }: ReadOptions = {},
+    { since = 0, retriesMax }: ReadOptions = {},
   ): Promise<Answer> {
     if (need.kind === 'file') return await fileAt(need.path);
-    if (need.kind === 'certificate') {
-      const previous = certificateIn(texts, Date.now());
-      if (previous !== undefined && previous.goodForMs > 0)
-        return { found: previous.pem, goodForMs: previous.goodForMs };
-    }
     const mount = await this.#mounts.of(need, token);
     const request = requestOf(need, mount);
     let response = await this.#http.send({ ...request, token, signal, retriesMax });
@@ -107,15 +100,15 @@ function serverTimeMs({ headers }: VaultResponse): number {
   return Math.abs(reportedMs - Date.now()) > CLOCK_ERROR_MS_MAX ? reportedMs : Date.now();
 }
 
-function expiryMsOf({ data }: VaultSecret, path: string): number {
-  const parts = ['certificate', 'private_key', 'issuing_ca', 'ca_chain'].flatMap(
-    (name) => data?.[name] ?? [],
-  );
-  const issued = certificateIn(parts.map(String), Date.now());
-  if (issued !== undefined) return issued.expiresAtMs;
+function expiryMsOf(secret: VaultSecret, path: string): number {
+  try {
+    return Date.parse(new X509Certificate(certificatePartsOf(secret).Cert).validTo);
+  } catch {
+    // It is refused below.
+  }
   throw new StrongroomError(
     'request.invalid',
-    `${path} issues no certificate with its key: pkiCert needs a path such as pki/issue/ROLE`,
+    `${path} issues no certificate: pkiCert needs a path such as pki/issue/ROLE or pki/sign/ROLE`,
   );
 }
 

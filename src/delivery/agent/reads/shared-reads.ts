@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import { isRefusal, type VaultHttp } from '../../../client/vault-http/index.ts';
 import {
   type Clock,
@@ -12,6 +11,7 @@ import { isSameToken, type LoginSession } from '../../login/index.ts';
 import { keyOfNeed, type Need } from '../../templates/index.ts';
 import type { CachedReads } from '../cache/cached-reads.ts';
 import type { Answer, Found, Lease } from './found.ts';
+import type { IssuedCertificates } from './issued-certificates.ts';
 import type { ReadGate } from './read-gate.ts';
 import { Reading, type ReadingPorts } from './reading.ts';
 import { hasLease, renewLease } from './renew-lease.ts';
@@ -29,6 +29,7 @@ export interface SharedReadsOptions {
   readonly common?: SharedResponses;
   /** Stores answers for the next agent. */
   readonly diskCache?: CachedReads | undefined;
+  readonly issued?: IssuedCertificates;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -205,15 +206,14 @@ export class SharedReads {
     since: number | undefined,
     retriesMax: number | undefined,
   ): Promise<Answer> {
-    const { session, signal, diskCache } = this.#options;
+    const { session, signal, diskCache, issued, clock } = this.#options;
     const token = session.current?.token ?? '';
     // Later reads replace the certificate in these files.
     const files = since === undefined ? this.#destinations.get(key) : undefined;
-    const texts = await Promise.all(
-      [...(files ?? [])].map((path) => readFile(path, 'utf8').catch(() => '')),
-    );
+    const previous = files && (await issued?.find(need, [...files], clock.wallMs()));
+    if (previous !== undefined) return previous;
     try {
-      return await this.#reader.read(need, token, signal, { texts, since, retriesMax });
+      return await this.#reader.read(need, token, signal, { since, retriesMax });
     } catch (error) {
       if (isRefusal(error)) diskCache?.drop(need);
       if (error instanceof StrongroomError && error.details['status'] === 403)

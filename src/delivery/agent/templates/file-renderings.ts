@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { Clock, Random } from '../../../lib/index.ts';
+import { type Clock, errorMessage, type Random } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import {
   type FileToWrite,
@@ -11,6 +11,7 @@ import {
 } from '../../files/index.ts';
 import type { WrittenFile } from '../../templates/index.ts';
 import type { TemplateConfig } from '../config/agent-config.ts';
+import type { IssuedCertificates } from '../reads/issued-certificates.ts';
 import type { SharedReads } from '../reads/shared-reads.ts';
 import type { Commands } from './commands.ts';
 import { compileTemplate } from './compile-template.ts';
@@ -19,6 +20,7 @@ import { Rendering } from './rendering.ts';
 export interface FileRenderingsOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly reads: SharedReads;
+  readonly issued: IssuedCertificates;
   readonly commands: Commands;
   readonly clock: Clock;
   readonly random: Random;
@@ -40,7 +42,7 @@ export function fileRenderings(
 function fileRendering(
   config: TemplateConfig,
   set: FileSet | undefined,
-  { env, reads, commands, clock, random, log }: FileRenderingsOptions,
+  { env, reads, issued, commands, clock, random, log }: FileRenderingsOptions,
 ): Rendering {
   const { destination: path, mode, uid, gid, makesFolders, keepsFormer } = config;
   let isFirst = true;
@@ -64,8 +66,18 @@ function fileRendering(
     clock,
     random,
     log,
-    async take({ bytes, files }) {
+    async take({ bytes, files, used }) {
+      // A read may finish during the write.
+      const responses = new Map(used.map((need) => [need, reads.known(need)]));
       const isChanged = await write(bytes);
+      await issued
+        .record(path, used, (need) => responses.get(need))
+        .catch((error: unknown) =>
+          log.warn(
+            { file: path, error: errorMessage(error) },
+            'Cannot record the certificate, so the next start issues a new one',
+          ),
+        );
       const others = files.map((file) => file.bytes.toString('latin1')).join('\0');
       if (others !== previous) for (const file of files) await writeBeside(file);
       if (!isChanged && others === previous) return;
