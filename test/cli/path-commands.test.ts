@@ -79,7 +79,7 @@ describe('commands that name a path', () => {
 
   it.each([
     'write --field= a/b',
-    'write --field --format=json a/b',
+    'write --field --wrap-ttl=1m a/b',
     'write -f=ttl a/b',
     'write --wrap-ttl=1m --field=ttl a/b',
     'token create -f --policy=a',

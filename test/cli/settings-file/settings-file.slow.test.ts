@@ -459,6 +459,7 @@ it('keeps the text of unquoted numbers in JSON fields, and exports numbers as nu
   await apply(`sys/auth/jwt:
   type: jwt
 auth/jwt/role/ci:
+  bound_audiences: [vault]
   role_type: jwt
   user_claim: sub
   bound_claims:
