@@ -369,13 +369,15 @@ export class HttpDispatcher implements HttpResponder {
     if (reply.raw !== undefined)
       throw new HttpFault(400, 'a response that is not JSON cannot be wrapped');
     if (!isWrappable(reply, plain, call.isOpen)) return plain;
-    const { caller, location } = call.parts;
+    const { caller, location, content } = call.parts;
+    // As in Vault, the path of a list ends with "/", so that the recipient can distinguish it from a read.
+    const path = content.verb === 'list' ? `${location.path}/` : location.path;
     // After a login, the only token is the one in the response.
     const owner = { ...caller, token: caller.token ?? reply.auth?.client_token };
     return await wrappedResponse(
       reply,
       plain,
-      { ttlMs, path: location.path },
+      { ttlMs, path },
       (payload) => call.invoke('wrapping.wrap', payload, owner),
       (info) => this.#formed(info, call),
     );

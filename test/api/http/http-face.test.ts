@@ -345,6 +345,15 @@ describe('an answer that is wrapped', () => {
     expect(tries.filter(({ status }) => status === 400)).toHaveLength(9);
   });
 
+  it.each(['secret/metadata', 'secret/metadata/'])(
+    'names the list of %s as a folder',
+    async (path) => {
+      await http.ask('POST /v1/secret/data/wrapped', { data: { pin: 1 } });
+      const { json } = await wrapped(`LIST /v1/${path}`);
+      expect(json.wrap_info.creation_path).toBe('secret/metadata/');
+    },
+  );
+
   it('is wrapped even if its request has a request id, as retries do', async () => {
     const headers = { 'x-vault-wrap-ttl': '60', 'x-strongroom-request-id': 'ab'.repeat(16) };
     const made = await http.ask('POST /v1/auth/token/create', { ttl: '1h' }, headers);
