@@ -141,7 +141,7 @@ const deliberate: readonly (Pattern & { readonly why: string })[] = [
     why: 'other databases need an external plug-in',
   },
   { line: /resultant-acl/, at: /^mount_type$/, why: 'no mount serves it' },
-  { line: /rewrap|pki\/tidy/, at: /^request_id$/, theirs: /^""$/, why: 'every response has one' },
+  { line: /pki\/tidy/, at: /^request_id$/, theirs: /^""$/, why: 'every response has one' },
   {
     at: /^warnings$/,
     ours: /does not exist|already existed|without effect/,

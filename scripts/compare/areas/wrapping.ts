@@ -1,32 +1,61 @@
 /** Response wrapping: what is wrapped, for how long, and who can look at it, unwrap it and wrap it again, how often. */
 import fc from 'fast-check';
-import { defineArea, marked, type Reply, type Side, seconds } from '../search/index.ts';
+import {
+  type Deliberate,
+  defineArea,
+  marked,
+  type Reply,
+  type Side,
+  seconds,
+} from '../search/index.ts';
 
 const SECRET = { password: marked('wrapped'), count: 1, nested: { list: ['é', null, 1.5] } };
-/** The requests whose responses are wrapped. `kv` and `approle` are shared mounts. */
+const TOKEN = { policies: ['default'], ttl: '2h' };
+/** The requests whose responses are wrapped. All cases share their mounts. */
 const SOURCES = {
   secret: ['GET', 'kv-shared/a'],
   missing: ['GET', 'kv-shared/none'],
   list: ['LIST', 'kv-shared'],
+  folder: ['GET', 'kv-shared/?list=true'],
   write: ['POST', 'kv-shared/b', SECRET],
   forbidden: ['GET', 'sys/mounts'],
+  self: ['GET', 'auth/token/lookup-self'],
   data: ['POST', 'sys/wrapping/wrap', SECRET],
   nothing: ['POST', 'sys/wrapping/wrap', {}],
-  token: ['POST', 'auth/token/create', { policies: ['default'], ttl: '2h' }],
-  batchToken: ['POST', 'auth/token/create', { policies: ['default'], ttl: '2h', type: 'batch' }],
+  token: ['POST', 'auth/token/create', TOKEN],
+  batchToken: ['POST', 'auth/token/create', { ...TOKEN, type: 'batch' }],
   secretId: ['POST', 'auth/approle-shared/role/r/secret-id', {}],
   login: ['POST', 'auth/approle-shared/login', { role_id: 'r', secret_id: marked('secretid') }],
 } as const;
-const USES = ['unwrap', 'lookup', 'rewrap', 'cubbyhole', 'other path', 'revoke accessor'] as const;
-const CALLERS = ['itself', 'itself twice', 'user', 'root', 'nobody', 'invalid'] as const;
+const RULE_PATHS = [
+  'kv-shared/*',
+  'auth/token/create',
+  'auth/approle-shared/role/*',
+  'sys/wrapping/wrap',
+];
+const USES = [
+  'lookup',
+  'unwrap',
+  'rewrap',
+  'cubbyhole',
+  'lookup accessor',
+  'revoke accessor',
+  'other path',
+] as const;
+/** With `itself`, the wrapping token is only in the header. All others send it in the body. */
+const CALLERS = ['root', 'itself', 'user', 'itself twice', 'nobody', 'invalid'] as const;
 const TTLS = ['5m', '600', '1h', '1h30m', '0.5h', '2d', '800h', '0', '', '-5', 'soon'];
 
 interface Case {
+  /** Of the caller's policy. */
+  readonly limits: { readonly min_wrapping_ttl?: string; readonly max_wrapping_ttl?: string };
+  readonly wraps: readonly Wrap[];
+}
+
+interface Wrap {
   readonly source: keyof typeof SOURCES;
   readonly ttl: string;
   readonly format: string;
-  /** Of the caller's policy. */
-  readonly limits: { readonly min_wrapping_ttl?: string; readonly max_wrapping_ttl?: string };
   readonly uses: readonly Use[];
 }
 
@@ -38,100 +67,156 @@ interface Use {
 }
 
 const limit = fc.constantFrom('10m', '1h', '0');
-const cases: fc.Arbitrary<Case> = fc.record({
-  source: fc.constantFrom(...(Object.keys(SOURCES) as Case['source'][])),
+const step = fc.record({
+  use: fc.constantFrom(...USES),
+  caller: fc.oneof(fc.constantFrom('root', 'itself'), fc.constantFrom(...CALLERS)),
+  isFirst: fc.boolean(),
+});
+const wrap = fc.record({
+  uses: fc.array(step, { maxLength: 5 }),
+  source: fc.constantFrom(...(Object.keys(SOURCES) as Wrap['source'][])),
   ttl: fc.constantFrom(...TTLS),
   format: fc.constantFrom('', '', 'jwt'),
+});
+const cases: fc.Arbitrary<Case> = fc.record({
+  wraps: fc.array(wrap, { minLength: 1, maxLength: 8 }),
   limits: fc.oneof(
     { withCrossShrink: true },
     fc.constant({}),
     fc.record({ min_wrapping_ttl: limit, max_wrapping_ttl: limit }, { requiredKeys: [] }),
   ),
-  uses: fc.array(
-    fc.record({
-      use: fc.constantFrom(...USES),
-      caller: fc.constantFrom(...CALLERS),
-      isFirst: fc.boolean(),
-    }),
-    { maxLength: 6 },
-  ),
 });
+
+const deliberate: readonly Deliberate<Case>[] = [
+  {
+    request: 'Unwrapping or rewrapping with a valid wrapping token in the body',
+    vault: 'needs a second token that may do so',
+    ours: 'needs only the wrapping token',
+    why: 'whoever has it can unwrap it in Vault, too, and it still works once',
+    matches: ({ label, direction, about, vaultMessage }) =>
+      direction === 'we allow' &&
+      ['unwrap', 'rewrap'].includes(label) &&
+      about.caller !== 'root' &&
+      about.isUnused &&
+      /permission denied|use.count|not valid/.test(vaultMessage),
+  },
+  {
+    request: 'A refused request with a wrapping token as its token',
+    vault: 'uses the wrapping token up',
+    ours: 'leaves it valid',
+    why: 'nobody has seen the response, and a client may look itself up before it unwraps',
+    matches: ({ direction, about }) =>
+      direction === 'we allow' && about.isUnused && about.wasRefused,
+  },
+  {
+    request: '`cubbyhole/response` with a wrapping token in the form of a JWT',
+    vault: '500',
+    ours: 'unwraps it',
+    why: 'it is the same token',
+    matches: ({ label, direction, about }) =>
+      direction === 'we allow' && label === 'cubbyhole' && about.isUnused && about.isJwt,
+  },
+  {
+    request: '`sys/wrapping/wrap` with `X-Vault-Wrap-Format: jwt`',
+    vault: 'returns a signed JWT',
+    ours: 'returns a plain wrapping token',
+    why: "a caller's own data must not look like a signed response",
+    matches: ({ at, ours, about }) => at === 'wrapping.isJwt' && !ours && about.source === 'data',
+  },
+  {
+    request: '`X-Vault-Wrap-TTL: 0` under a rule with only `max_wrapping_ttl`',
+    vault: 'returns the response unwrapped',
+    ours: '403',
+    why: 'the rule requires wrapping',
+    matches: ({ label, direction, about, input }) =>
+      direction === 'we refuse' &&
+      label === 'wrap' &&
+      about.ttl === '0' &&
+      (input.limits.max_wrapping_ttl ?? '0') !== '0',
+  },
+];
 
 export const area = defineArea<Case>({
   async start({ ours, vault }) {
     for (const side of [ours, vault]) {
-      await side.must('POST', `${await side.mount('kv')}/a`, SECRET);
-      await side.must('POST', 'kv-shared/b', SECRET);
+      const kv = await side.mount('kv');
+      for (const name of ['a', 'b']) await side.must('POST', `${kv}/${name}`, SECRET);
       const role = `${(await side.auth('approle')).path}/role/r`;
       await side.must('POST', role, { role_id: 'r', token_ttl: '2h' });
       await side.must('POST', `${role}/custom-secret-id`, { secret_id: marked('secretid') });
     }
     return { cases, play };
   },
-  deliberate: [],
+  deliberate,
 });
 
-async function play({ source, ttl, format, limits, uses }: Case, side: Side): Promise<void> {
-  const [method, path, body] = SOURCES[source];
+async function play({ limits, wraps }: Case, side: Side): Promise<void> {
   const rule = { capabilities: ['create', 'read', 'update', 'list'], ...limits };
-  const paths = [
-    'kv-shared/*',
-    'auth/token/create',
-    'auth/approle-shared/role/*',
-    'sys/wrapping/wrap',
-  ];
-  const policy = JSON.stringify({ path: Object.fromEntries(paths.map((one) => [one, rule])) });
-  const name = `wrap-${side.id}`;
-  side.defer(() => side.send('DELETE', `sys/policies/acl/${name}`));
-  if (!(await side.ask('write policy', 'PUT', `sys/policies/acl/${name}`, { policy })).ok) return;
-  const { auth } = await side.must('POST', 'auth/token/create', { policies: [name], ttl: '900h' });
-  const user: string = auth.client_token;
+  const policy = JSON.stringify({ path: Object.fromEntries(RULE_PATHS.map((one) => [one, rule])) });
+  const path = `sys/policies/acl/${side.id}`;
+  side.defer(() => side.send('DELETE', path));
+  if (!(await side.ask('write policy', 'PUT', path, { policy })).ok) return;
+  const { auth } = await side.must('POST', 'auth/token/create', { policies: [side.id] });
+  for (const one of wraps) await playWrap(one, auth.client_token, side);
+}
 
-  const headers = { 'x-vault-wrap-ttl': ttl, 'x-vault-wrap-format': format };
-  const wrapped = await side.ask('wrap', method, path, body, { token: user, headers });
+async function playWrap(about: Wrap, user: string, side: Side): Promise<void> {
+  const [method, path, body] = SOURCES[about.source];
+  const headers = { 'x-vault-wrap-ttl': about.ttl, 'x-vault-wrap-format': about.format };
+  const wrapped = await side.ask('wrap', method, path, body, { token: user, headers, about });
   if (!wrapped.ok) return;
   side.observe('response', meaning(wrapped, side));
-  const first = wrapped.body?.wrap_info;
-  if (!first) return;
+  if (!wrapped.body?.wrap_info) return;
+  const first = wrappingIn(wrapped);
   let latest = first;
-  for (const step of uses) {
-    const reply = await use(step, step.isFirst ? first : latest, user, side);
-    if (reply.ok) side.observe(`after ${step.use}`, meaning(reply, side));
-    latest = reply.body?.wrap_info ?? latest;
+  for (const one of about.uses) {
+    const wrapping = one.isFirst ? first : latest;
+    const reply = await use(one, wrapping, user, side);
+    if (!reply.ok) continue;
+    if (!one.use.startsWith('lookup')) wrapping.isUnused = false;
+    side.observe(`after ${one.use}`, meaning(reply, side));
+    if (reply.body?.wrap_info) latest = wrappingIn(reply);
   }
 }
 
-function use(
-  step: Use,
-  wrapping: { token: string; accessor: string },
+/** A wrapping token, and what has happened to it, so that no deliberate difference excuses a second use. */
+function wrappingIn({ body }: Reply) {
+  const { token, accessor }: { token: string; accessor: string } = body.wrap_info;
+  return { token, accessor, isJwt: token.startsWith('eyJ'), isUnused: true, wasRefused: false };
+}
+
+async function use(
+  one: Use,
+  wrapping: ReturnType<typeof wrappingIn>,
   user: string,
   side: Side,
 ): Promise<Reply> {
-  const { token, accessor } = wrapping;
-  const callers = {
-    itself: token,
-    'itself twice': token,
-    user,
-    root: side.token,
-    nobody: '',
-    invalid: 'none',
-  };
-  const options = { token: callers[step.caller], about: step };
-  const own = { token, about: step };
-  if (step.use === 'cubbyhole')
-    return side.ask(step.use, 'GET', 'cubbyhole/response', undefined, own);
-  if (step.use === 'other path')
-    return side.ask(step.use, 'GET', 'auth/token/lookup-self', undefined, own);
-  if (step.use === 'revoke accessor')
-    return side.ask(step.use, 'POST', 'auth/token/revoke-accessor', { accessor });
-  const body = step.caller === 'itself' ? {} : { token };
-  return side.ask(
-    `${step.use} as ${step.caller}`,
-    'POST',
-    `sys/wrapping/${step.use}`,
-    body,
-    options,
-  );
+  const { token, accessor, ...state } = wrapping;
+  const about = { ...one, ...state };
+  const ask = (method: string, path: string, body: unknown, caller: string) =>
+    side.ask(one.use, method, path, body, { token: caller, about });
+  switch (one.use) {
+    case 'cubbyhole':
+      return await ask('GET', 'cubbyhole/response', undefined, token);
+    case 'other path':
+      wrapping.wasRefused = true;
+      return await ask('GET', 'auth/token/lookup-self', undefined, token);
+    case 'lookup accessor':
+    case 'revoke accessor':
+      return await ask('POST', `auth/token/${one.use.replace(' ', '-')}`, { accessor }, side.token);
+    default: {
+      const callers = {
+        root: side.token,
+        itself: token,
+        user,
+        'itself twice': token,
+        nobody: '',
+        invalid: 'none',
+      };
+      const body = one.caller === 'itself' ? {} : { token };
+      return await ask('POST', `sys/wrapping/${one.use}`, body, callers[one.caller]);
+    }
+  }
 }
 
 function meaning(reply: Reply, side: Side): unknown {
@@ -151,6 +236,6 @@ function meaning(reply: Reply, side: Side): unknown {
     secret: data?.password === undefined ? null : data,
     keys: data?.keys,
     hasSecretId: data?.secret_id !== undefined,
-    lookup: { path: data?.creation_path, ttl: data?.creation_ttl },
+    lookup: { path: data?.creation_path, ttl: data?.creation_ttl, policies: data?.policies },
   };
 }

@@ -87,34 +87,6 @@ export const roles = stepList('roles for tokens', [
   ['DELETE auth/token/roles/of%20nobody'],
 ]);
 
-export const wrapping = stepList('wrapped answers', [
-  [
-    'GET auth/token/lookup-self',
-    undefined,
-    { headers: { 'x-vault-wrap-ttl': '60' }, keep: { w: 'wrap_info.token' } },
-  ],
-  ['POST sys/wrapping/lookup', { token: '{w}' }],
-  ['POST sys/wrapping/lookup', { token: '{w}' }, { as: '' }],
-  ['POST sys/wrapping/rewrap', { token: '{w}' }, { keep: { again: 'wrap_info.token' } }],
-  ['POST sys/wrapping/unwrap', { token: '{w}' }],
-  ['POST sys/wrapping/unwrap', { token: '{again}' }],
-  ['POST sys/wrapping/unwrap', { token: '{again}' }],
-  ['POST sys/wrapping/unwrap', {}],
-  ['POST sys/wrapping/lookup', { token: 'none' }],
-  ['POST sys/wrapping/wrap', { a: 1 }],
-  [
-    'POST sys/wrapping/wrap',
-    { a: 1 },
-    { headers: { 'x-vault-wrap-ttl': '5m' }, keep: { own: 'wrap_info.token' } },
-  ],
-  ['GET sys/wrapping/lookup', undefined, { as: 'own' }],
-  ['POST sys/wrapping/unwrap', undefined, { as: 'own' }],
-  ['GET secret/data/none', undefined, { headers: { 'x-vault-wrap-ttl': '60' } }],
-  ['GET sys/mounts', undefined, { headers: { 'x-vault-wrap-ttl': 'soon' } }],
-  ['GET sys/mounts', undefined, { headers: { 'x-vault-wrap-ttl': '-5' } }],
-  ['POST auth/token/create', {}, { headers: { 'x-vault-wrap-ttl': '60' } }],
-]);
-
 export const leases = stepList('leases', [
   ['POST sys/leases/lookup', { lease_id: 'none' }],
   ['POST sys/leases/lookup', {}],

@@ -100,7 +100,7 @@ export class Search {
     await this.#concurrently(async () => {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
         const rounds = Math.ceil((waiting.length + 1) / (this.#area.concurrency ?? CONCURRENCY));
-        findings.push(...(await this.#shrink(...next, Date.now() + (endMs - Date.now()) / rounds)));
+        findings.push(...(await this.#shrink(...next, (endMs - Date.now()) / rounds)));
       }
     });
     return findings.sort((a, b) => groupKey(a.difference).localeCompare(groupKey(b.difference)));
@@ -140,7 +140,7 @@ export class Search {
   async #shrink(
     key: string,
     { count, afterMs, samples }: Group,
-    deadlineMs: number,
+    timeMs: number,
   ): Promise<Finding[]> {
     const find = async (input: unknown) => {
       const play = await this.play(input);
@@ -150,7 +150,7 @@ export class Search {
       return difference && { play, difference };
     };
     for (const { seed } of samples) {
-      const found = await shrink(this.#game.cases, seed, deadlineMs, find);
+      const found = await shrink(this.#game.cases, seed, timeMs, find);
       if (found !== undefined) return [{ ...found, count, afterMs, repeats: true }];
     }
     return samples.slice(0, 1).map((sample) => ({ ...sample, count, afterMs, repeats: false }));
