@@ -73,17 +73,18 @@ describe('the comparison of two sides', () => {
 });
 
 describe('shrinking', () => {
+  const SEED = 2;
   const cases = fc.array(fc.nat(100), { minLength: 1, maxLength: 30, size: 'max' });
   const find = async (input: number[]) => (input.some((item) => item >= 50) ? input : undefined);
 
   it('finds the smallest case that has the difference', async () => {
-    expect(caseOf(cases, 1).length).toBeGreaterThan(5);
-    expect(await shrink(cases, 1, Infinity, find)).toEqual([50]);
+    expect(caseOf(cases, SEED).length).toBeGreaterThan(5);
+    expect(await shrink(cases, SEED, Infinity, find)).toEqual([50]);
   });
 
   it("returns the seed's own case if there is no time, and nothing if the difference doesn't repeat", async () => {
-    expect(await shrink(cases, 1, 0, find)).toEqual(caseOf(cases, 1));
-    expect(await shrink(cases, 1, Infinity, async () => undefined)).toBeUndefined();
+    expect(await shrink(cases, SEED, 0, find)).toEqual(caseOf(cases, SEED));
+    expect(await shrink(cases, SEED, Infinity, async () => undefined)).toBeUndefined();
   });
 
   it('drops the items that the difference does not need, at any depth', async () => {

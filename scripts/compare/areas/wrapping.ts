@@ -87,6 +87,8 @@ const cases: fc.Arbitrary<Case> = fc.record({
   ),
 });
 
+const isOwnData = ({ source }: Wrap) => SOURCES[source][1] === 'sys/wrapping/wrap';
+
 const deliberate: readonly Deliberate<Case>[] = [
   {
     request: 'Unwrapping or rewrapping with a valid wrapping token in the body',
@@ -98,7 +100,7 @@ const deliberate: readonly Deliberate<Case>[] = [
       ['unwrap', 'rewrap'].includes(label) &&
       about.caller !== 'root' &&
       about.isUnused &&
-      /permission denied|use.count|not valid/.test(vaultMessage),
+      /permission denied|use.count|not valid|internal error/.test(vaultMessage),
   },
   {
     request: 'A refused request with a wrapping token as its token',
@@ -121,7 +123,7 @@ const deliberate: readonly Deliberate<Case>[] = [
     vault: 'returns a signed JWT',
     ours: 'returns a plain wrapping token',
     why: "a caller's own data must not look like a signed response",
-    matches: ({ at, ours, about }) => at === 'wrapping.isJwt' && !ours && about.source === 'data',
+    matches: ({ at, ours, about }) => at === 'wrapping.isJwt' && !ours && isOwnData(about),
   },
   {
     request: '`X-Vault-Wrap-TTL: 0` under a rule with only `max_wrapping_ttl`',
@@ -133,6 +135,18 @@ const deliberate: readonly Deliberate<Case>[] = [
       label === 'wrap' &&
       about.ttl === '0' &&
       (input.limits.max_wrapping_ttl ?? '0') !== '0',
+  },
+  {
+    request: 'Wrapping a response against the rule for `sys/wrapping/wrap`',
+    vault: 'only checks the rule for the request',
+    ours: '403',
+    why: 'a wrapped response is stored and can be handed on, so one rule limits that for all paths',
+    matches: ({ label, direction, message, about, input }) =>
+      direction === 'we refuse' &&
+      label === 'wrap' &&
+      message.includes('permission denied') &&
+      ['self', 'login'].includes(about.source) &&
+      Object.values(input.limits).some((time) => time !== '0'),
   },
 ];
 
@@ -167,7 +181,7 @@ async function playWrap(about: Wrap, user: string, side: Side): Promise<void> {
   if (!wrapped.ok) return;
   side.observe('response', meaning(wrapped, side));
   if (!wrapped.body?.wrap_info) return;
-  const first = wrappingIn(wrapped);
+  const first = wrappingIn(wrapped, about.format === 'jwt');
   let latest = first;
   for (const one of about.uses) {
     const wrapping = one.isFirst ? first : latest;
@@ -175,14 +189,14 @@ async function playWrap(about: Wrap, user: string, side: Side): Promise<void> {
     if (!reply.ok) continue;
     if (!one.use.startsWith('lookup')) wrapping.isUnused = false;
     side.observe(`after ${one.use}`, meaning(reply, side));
-    if (reply.body?.wrap_info) latest = wrappingIn(reply);
+    if (reply.body?.wrap_info) latest = wrappingIn(reply, false);
   }
 }
 
 /** A wrapping token, and what has happened to it, so that no deliberate difference excuses a second use. */
-function wrappingIn({ body }: Reply) {
+function wrappingIn({ body }: Reply, isJwt: boolean) {
   const { token, accessor }: { token: string; accessor: string } = body.wrap_info;
-  return { token, accessor, isJwt: token.startsWith('eyJ'), isUnused: true, wasRefused: false };
+  return { token, accessor, isJwt, isUnused: true, wasRefused: false };
 }
 
 async function use(

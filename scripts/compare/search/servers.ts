@@ -1,4 +1,12 @@
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootToken, startDevelopmentNode } from '../../../test/harness/development-node.ts';
@@ -17,10 +25,13 @@ export interface Server extends AsyncDisposable {
   auditFiles(): readonly string[];
 }
 
+const MEMORY = '/dev/shm';
+const MEMORY_BYTES_MIN = 4 * 1024 ** 3;
+
 /** Starts the built program as a development server. */
 export async function startOurs(hasTls = false): Promise<Server> {
   await using stack = new AsyncDisposableStack();
-  const home = mkdtempSync(join(tmpdir(), 'strongroom-compare-'));
+  const home = mkdtempSync(join(memoryFolder(), 'strongroom-compare-'));
   stack.defer(() => rmSync(home, { recursive: true, force: true }));
   const noMetadata = { AWS_EC2_METADATA_DISABLED: 'true', METADATA_SERVER_DETECTION: 'none' };
   const flags = hasTls ? ['--dev-tls', `--dev-tls-cert-dir=${home}`] : [];
@@ -37,6 +48,12 @@ export async function startOurs(hasTls = false): Promise<Server> {
     auditFiles: () => globSync(join(home, '*', 'audit*.log*')),
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   };
+}
+
+/** A development node syncs each write, and Vault's doesn't. A container may have too little memory for the files. */
+function memoryFolder(): string {
+  const { bavail = 0, bsize = 0 } = existsSync(MEMORY) ? statfsSync(MEMORY) : {};
+  return bavail * bsize >= MEMORY_BYTES_MIN ? MEMORY : tmpdir();
 }
 
 /** Starts Vault in memory, with an audit file. */
