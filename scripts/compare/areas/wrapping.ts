@@ -111,6 +111,15 @@ const deliberate: readonly Deliberate<Case>[] = [
       direction === 'we allow' && about.isUnused && about.wasRefused,
   },
   {
+    request: 'The accessor of a wrapping token that has been used',
+    vault: 'may be known for a while',
+    ours: 'is unknown at once',
+    why: 'a sender must not take a used token for an unused one',
+    matches: ({ label, direction, about }) =>
+      !about.isUnused &&
+      label === (direction === 'we refuse' ? 'lookup accessor' : 'revoke accessor'),
+  },
+  {
     request: '`cubbyhole/response` with a wrapping token in the form of a JWT',
     vault: '500',
     ours: 'unwraps it',

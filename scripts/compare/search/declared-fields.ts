@@ -1,6 +1,7 @@
 import fc, { type Arbitrary } from 'fast-check';
 import type { Json } from './observations.ts';
-import type { Side } from './side.ts';
+import type { Server } from './servers.ts';
+import { Side } from './side.ts';
 
 export type Body = Readonly<Record<string, unknown>>;
 
@@ -18,28 +19,40 @@ interface Schema {
   readonly description?: string;
 }
 
+/** The mounts of a development server. */
+const MOUNTED: Readonly<Record<string, string>> = {
+  sys: 'sys',
+  identity: 'identity',
+  'auth/token': 'auth/token',
+  kv: 'secret',
+};
 const TEXTS = ['a', '', 'B', 'a b', 'a,b', 'é'];
 /** Minutes apart, because durations are compared with a tolerance. */
 const DURATIONS = ['1h', '10m', 1800, '7200', '1h30m', '24h', '2d', '800h', '87600h', 0, ''];
 
 /** Reads the declarations from our node's OpenAPI document, which also has the routes that are written by hand. */
-export function declaredFields(ours: Side) {
-  let paths: Promise<Json> | undefined;
-  return async (
-    type: string,
-    path: string,
-    options: FieldOptions = {},
-  ): Promise<Arbitrary<Body>> => {
-    paths ??= ours.must('GET', 'sys/internal/specs/openapi').then(({ body }) => body.paths);
-    const shape = (template: string) =>
-      template.replace(/\{(\w+)_mount_path\}/, '$1').replace(/\{\w+\}/g, '{}');
-    const wanted = shape(`/${type === 'kv' ? 'secret' : type}/${path}`);
-    const [, route] =
-      Object.entries<Json>(await paths).find(([name]) => shape(name) === wanted) ?? [];
+export function declaredFields(ours: Server) {
+  const documents = new Map<string, ReturnType<typeof readDocument>>();
+  const shape = (template: string) => template.replace(/\{\w+\}/g, '{}');
+  return async (type: string, path: string, options: FieldOptions = {}) => {
+    const document = documents.get(type) ?? readDocument(ours, type);
+    documents.set(type, document);
+    const { mount, paths } = await document;
+    const [, route] = paths.find(([name]) => shape(name) === shape(`/${mount}/${path}`)) ?? [];
     const declared = route?.post?.requestBody.content['application/json'].schema.properties;
-    if (declared === undefined) throw new Error(`No write is declared at ${wanted}`);
+    if (declared === undefined) throw new Error(`${type} declares no write at ${path}`);
     return bodies(declared, options);
   };
+}
+
+/** Mounts the type for a moment, because the document has only one of the unmounted types that share a path. */
+async function readDocument(ours: Server, type: string) {
+  await using side = new Side(ours, 'declared');
+  const method = /^auth\/(.*)/.exec(type)?.[1];
+  let mount = MOUNTED[type];
+  mount ??= method === undefined ? await side.mount(type) : (await side.auth(method)).path;
+  const { body } = await side.must('GET', 'sys/internal/specs/openapi');
+  return { mount, paths: Object.entries<Json>(body.paths) };
 }
 
 export function bodies(

@@ -56,7 +56,7 @@ async function startSearch(area: Area, stack: AsyncDisposableStack): Promise<Sea
   const ours = await startingOurs;
   const vault = await startingVault;
   const sides = { ours: new Side(ours, 'shared'), vault: new Side(vault, 'shared') };
-  const game = await area.start({ stack, ...sides, fields: declaredFields(sides.ours) });
+  const game = await area.start({ stack, ...sides, fields: declaredFields(ours) });
   return new Search(area, game, ours, vault);
 }
 
