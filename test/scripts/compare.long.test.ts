@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { areaNames } from '../../scripts/compare/search/search-areas.ts';
 import { sideAt } from '../../scripts/compare/side.ts';
 import { type DevelopmentNode, startDevelopmentNode } from '../harness/development-node.ts';
 import { hasHashicorpVault } from '../harness/servers/hashicorp-vault.ts';
@@ -30,14 +31,29 @@ const compare = (...flags: readonly string[]) => {
   return { status, stdout };
 };
 
-it.runIf(hasHashicorpVault)('every difference from both versions of Vault has a reason', () => {
+it.runIf(hasHashicorpVault)('every difference in handwritten requests has a reason', () => {
   expect(
     spawnSync(process.execPath, ['scripts/compare/main.ts', '--handwritten'], { encoding: 'utf8' }),
   ).toMatchObject({
-    stdout: expect.stringMatching(/^(?:Vault \S+ \d{4} requests, .*, 0 without a reason\n){2}$/),
+    stdout: expect.stringMatching(/^(?:Vault \S+ \d+ requests, .*, 0 without a reason\n){2}$/),
     status: 0,
   });
 });
+
+it.runIf(hasHashicorpVault).each(areaNames())(
+  'every difference in generated requests has a reason: %s',
+  (area) => {
+    // Some areas start programs for each case, so the time is limited, too.
+    const flags = ['--area', area, '--seed=1', '--requests=1000', '--seconds=8'];
+    const result = spawnSync(process.execPath, ['scripts/compare/main.ts', ...flags], {
+      encoding: 'utf8',
+    });
+    expect(result, `${result.stderr}${result.stdout}`).toMatchObject({
+      stdout: expect.stringMatching(/: 0 differences without a reason\n$/),
+      status: 0,
+    });
+  },
+);
 
 it.each(['namespaces', 'issuers of SSH'])('two nodes agree about %s, which Vault lacks', (name) => {
   expect(compare('--only', name)).toEqual({

@@ -8,7 +8,7 @@
 import { hash } from 'node:crypto';
 import { StrongroomError } from '../../../src/lib/index.ts';
 import type { Area, Deliberate, Game } from './area.ts';
-import { auditDifferences } from './audit-marks.ts';
+import { auditDifferences, marked } from './audit-marks.ts';
 import { type Comparison, compareObservations, type Difference, groupKey } from './observations.ts';
 import type { Server } from './servers.ts';
 import { caseOf, shrink } from './shrink.ts';
@@ -84,10 +84,7 @@ export class Search {
   }
 
   async auditFindings(): Promise<Finding[]> {
-    const read = (server: Server) => server.marks.findIn(server.auditFiles());
-    const ours = await read(this.#ours);
-    if (ours.size === 0) return [];
-    return auditDifferences(ours, await read(this.#vault))
+    return auditDifferences(await markedInLog(this.#ours), await markedInLog(this.#vault))
       .filter((difference) => !this.#explain(difference, {}))
       .map((difference) => ({ difference, count: 1, afterMs: 0, repeats: true }));
   }
@@ -185,4 +182,12 @@ export class Search {
   async #concurrently(work: () => Promise<void>): Promise<void> {
     await Promise.all(Array.from({ length: this.#area.concurrency ?? CONCURRENCY }, work));
   }
+}
+
+/** Both servers log the name of a policy in clear, which proves that the log is read to its end. */
+async function markedInLog(server: Server): Promise<ReadonlyMap<string, string>> {
+  await new Side(server, 'audit').policy(marked('canary'), '# Allows nothing.');
+  const found = await server.marks.findIn(server.auditFiles());
+  if (!found.has('canary')) throw new Error(`Cannot read the audit log of ${server.address}`);
+  return found;
 }
