@@ -195,6 +195,12 @@ async function playWrap(about: Wrap, user: string, side: Side): Promise<void> {
   for (const one of about.uses) {
     const wrapping = one.isFirst ? first : latest;
     const reply = await use(one, wrapping, user, side);
+    // Clients recognise a used token by this phrase.
+    if (one.use === 'unwrap' && one.caller === 'root')
+      side.observe(
+        'used token',
+        reply.message.includes('wrapping token is not valid or does not exist'),
+      );
     if (!reply.ok) continue;
     if (!one.use.startsWith('lookup')) wrapping.isUnused = false;
     side.observe(`after ${one.use}`, meaning(reply, side));
