@@ -13,7 +13,7 @@ export interface Issued {
 
 export interface CertificateOptions {
   /** Such as "CN=web". */
-  readonly name: string;
+  readonly name: string | x509.Name;
   /** The signer; by default, it is self-signed. */
   readonly by?: Issued;
   readonly isCa?: boolean;

@@ -23,12 +23,12 @@ export const oddName = fc.array(pieces, { minLength: 1, maxLength: 4 }).map((all
 /** An odd name that UTF-8 can hold. */
 export const oddText = oddName.filter((name) => !/\p{Surrogate}/u.test(name));
 
-/** For each kind of confusion, names that differ only in it, at a place that the seed chooses. */
-export function similarNames(seed: number): readonly (readonly string[])[] {
-  const around = fc.constantFrom('', 'a', 'Ab', 'x1');
+/** For each kind of confusion, names that differ only in it: alone, and between letters that the seed chooses. */
+export function similarNames(seed: number): readonly string[] {
+  const around = fc.constantFrom('a', 'Ab', 'x1');
   const places = fc.sample(fc.tuple(around, around), { seed, numRuns: SIMILAR.length });
-  return SIMILAR.map((kind, at) => {
+  return SIMILAR.flatMap((kind, at) => {
     const [before = '', behind = ''] = places[at] ?? [];
-    return kind.map((piece) => before + piece + behind);
+    return kind.flatMap((piece) => [piece, before + piece + behind]);
   });
 }

@@ -18,6 +18,7 @@ import { regionChecks } from './region-checks.ts';
 import { renewalsCheck } from './renewals-check.ts';
 import { restoreChecks } from './restore-checks.ts';
 import { AFTER_MANUAL_SEAL } from './seal-advice.ts';
+import { sharedEntitiesCheck } from './shared-entities-check.ts';
 import type { Source } from './source.ts';
 import { storageChecks } from './storage-checks.ts';
 import { upgradeCheck } from './upgrade-check.ts';
@@ -40,6 +41,7 @@ export const checks: readonly Check[] = [
   pluginCheck,
   upgradeCheck,
   importedWrapCheck,
+  sharedEntitiesCheck,
   apiCertificateCheck,
   ...accessChecks,
 ];

@@ -15,11 +15,11 @@ import { aliasKey, anyCaseKey } from './names.ts';
 export function derivedEntityId(
   storage: StorageView,
   { namespace, mount }: { readonly namespace: Uuid; readonly mount: AliasMount },
-  name: string,
+  { name, isCaseSensitive }: CarriedIdentity['alias'],
   hash: (text: string) => string,
 ): string | undefined {
   const epoch = aliasEpoch(storage, namespace, { mount, name });
-  const key = anyCaseKey(mount.type, name) ?? aliasKey(name);
+  const key = (isCaseSensitive ? undefined : anyCaseKey(mount.type, name)) ?? aliasKey(name);
   const id = uuidOf(hash(`entity ${mount.uuid} ${key} ${epoch}`));
   return storage.has(identityArea(namespace, identityKind.entity), [id]) ? undefined : id;
 }
@@ -35,7 +35,7 @@ export function storeCarried(
   const entities = identityArea(namespace, identityKind.entity);
   if (storage.has(entities, [id])) return;
   if (epoch !== aliasEpoch(storage, namespace, { mount, name: alias.name })) return;
-  const ownerId = entityIdOfAlias(storage, namespace, mount, alias.name);
+  const ownerId = entityIdOfAlias(storage, namespace, mount, alias.name, alias);
   const owner = ownerId === undefined ? undefined : readEntity(storage, namespace, ownerId);
   if (owner === undefined) {
     entityOfLogin(storage, { ...scope, newId: () => id }, alias, groups);

@@ -9,7 +9,7 @@ import {
   identityArea,
   identityKind,
 } from './identity-records.ts';
-import { aliasKey, anyCaseKey, foldedName } from './names.ts';
+import { aliasKey, foldedKey, foldedName } from './names.ts';
 
 /** Deletes an entity and its index records. This also ends its tokens, because they no longer have an identity. */
 export function dropEntity(
@@ -37,8 +37,8 @@ export function dropAliasIndex(
   storage.delete(identityArea(namespace, identityKind.alias), [id]);
   const names = identityArea(namespace, identityKind.aliasName);
   storage.delete(names, [mount.uuid, aliasKey(name)]);
-  const anyCase = anyCaseKey(mount.type, name);
-  const bytes = anyCase && storage.get(names, [mount.uuid, anyCase]);
+  const anyCase = foldedKey(name);
+  const bytes = storage.get(names, [mount.uuid, anyCase]);
   // An alias that differs only in case may own this key.
   if (bytes && decodeRecord<{ readonly alias: string }>(bytes).alias === id)
     storage.delete(names, [mount.uuid, anyCase]);

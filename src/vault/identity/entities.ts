@@ -1,6 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import type { Random } from '../../lib/index.ts';
 import { newUuid } from '../../lib/index.ts';
+import type { LoginAlias } from '../plugin/logins/token-grant.ts';
 import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import {
@@ -119,10 +120,11 @@ export function entityIdOfAlias(
   namespace: Uuid,
   { uuid, type }: Pick<AliasMount, 'uuid' | 'type'>,
   name: string,
+  { isCaseSensitive = false }: Pick<LoginAlias, 'isCaseSensitive'> = {},
 ): string | undefined {
   const names = identityArea(namespace, identityKind.aliasName);
   const exact = idAt(storage, names, [uuid, aliasKey(name)]);
-  const anyCase = exact === undefined ? anyCaseKey(type, name) : undefined;
+  const anyCase = exact === undefined && !isCaseSensitive ? anyCaseKey(type, name) : undefined;
   if (anyCase === undefined) return exact;
   // Older aliases have only the key of their own spelling, which is nearly always in lower case.
   return (
@@ -138,9 +140,10 @@ export function aliasAt(
   name: string,
 ): AliasRecord | undefined {
   const here = aliases.filter((alias) => alias.mount.uuid === uuid);
-  const key = anyCaseKey(type, name);
+  const exact = here.find((alias) => alias.name === name);
+  const key = exact === undefined ? anyCaseKey(type, name) : undefined;
   const isSame = (alias: AliasRecord) => key !== undefined && anyCaseKey(type, alias.name) === key;
-  return here.find((alias) => alias.name === name) ?? here.find(isSame);
+  return exact ?? here.find(isSame);
 }
 
 export function entityIdOfAliasId(

@@ -82,6 +82,8 @@ export interface AliasRecord {
   readonly mergedFrom?: readonly string[];
   /** The name is known not to be a misreading of other names. Absent in older records. */
   readonly isExact?: true;
+  /** Somebody with another name has logged in, whom an earlier release would have given this alias. */
+  readonly isShared?: true;
 }
 
 /** The auth method of an alias, as it was when the alias was created or last used. */

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Uuid } from '../../barrier/index.ts';
+import { subjectName } from '../../formats/claims/index.ts';
 import { newUuid, type Random, StrongroomError } from '../../lib/index.ts';
 import type { LoginAlias } from '../plugin/logins/token-grant.ts';
 import { wrongCredentials } from '../plugin/logins/wrong-credentials.ts';
@@ -23,7 +24,7 @@ import {
   isStoppedAgent,
 } from './identity-records.ts';
 import { GROUPS_OF_ONE_MAX, identityOf } from './known-identity.ts';
-import { requireNotMisread } from './misread-alias.ts';
+import { leaveShared, requireOwn } from './misread-alias.ts';
 import { groupAliasKey } from './names.ts';
 
 /** The longest alias name. The full name is stored once, and returned in lookups. */
@@ -35,7 +36,7 @@ export interface LoginScope {
   readonly random: Random;
   readonly nowMs: number;
   /** The id for a new entity, if other nodes must arrive at the same one. By default, it is random. */
-  readonly newId?: (aliasName: string) => string | undefined;
+  readonly newId?: (alias: LoginAlias) => string | undefined;
 }
 
 /**
@@ -51,17 +52,19 @@ export function entityOfLogin(
   groups: readonly string[] = [],
 ): KnownIdentity {
   const { namespace, mount, nowMs } = scope;
-  if (alias.name === '' || alias.name.length > ALIAS_NAME_CHARS_MAX)
+  if (subjectName(alias.name) === undefined || alias.name.length > ALIAS_NAME_CHARS_MAX)
     throw wrongCredentials('The auth method provides no name for an entity');
-  const id = entityIdOfAlias(storage, namespace, mount, alias.name);
-  const known = id === undefined ? undefined : readEntity(storage, namespace, id);
+  const id = entityIdOfAlias(storage, namespace, mount, alias.name, alias);
+  const indexed = id === undefined ? undefined : readEntity(storage, namespace, id);
+  // An earlier release leaves a key that it doesn't know in the index when it deletes an alias.
+  const known = indexed?.aliases.some((one) => one.mount.uuid === mount.uuid) ? indexed : undefined;
   if (known?.disabled === true) throw wrongCredentials(`Its entity ${known.id} is disabled`);
   if (known !== undefined && isStoppedAgent(known))
     throw wrongCredentials(
       `Its entity ${known.id} is a stopped AI agent: register it again, or release it at agent-registry/release`,
     );
-  if (known === undefined || alias.misreadAs === alias.name)
-    requireNotMisread(storage, scope, alias);
+  if (known === undefined) leaveShared(storage, scope, alias);
+  else requireOwn(known, mount, alias);
   const before = known ?? newEntity(storage, scope, alias);
   const own = aliasAt(before, mount, alias.name);
   // Older aliases lack a case-insensitive key, so it is added here.
@@ -81,9 +84,10 @@ export function entityOfLogin(
 function newEntity(
   storage: StorageTransaction,
   { namespace, mount, random, nowMs, newId }: LoginScope,
-  { name, metadata = {} }: LoginAlias,
+  input: LoginAlias,
 ): EntityRecord {
-  const id = newId?.(name);
+  const { name, metadata = {} } = input;
+  const id = newId?.(input);
   const alias: AliasRecord = {
     id: id === undefined ? newUuid(random) : uuidOf(`alias ${id}`),
     name,

@@ -10,22 +10,27 @@ export function aliasKey(name: string): string {
   return hash('sha256', name, 'base64url');
 }
 
-/** Auth methods that accept names in any case and store them in lower case. */
-const FOLDING: ReadonlySet<string> = new Set(['userpass', 'ldap']);
-/** Auth methods whose names may be email addresses, which people type in any case. */
-const OF_ADDRESSES: ReadonlySet<string> = new Set(['jwt', 'oidc']);
-
-/** Converts a name to its auth method's normalised spelling, so that nobody is stored twice. */
-export function aliasName(type: string, input: string): string {
-  const name = input.trim().normalize('NFC');
-  return FOLDING.has(type) ? name.toLowerCase() : input;
+/** Whether a name of a signed token may be an email address, which people type in any case. */
+export function isAddress(type: string, name: string): boolean {
+  return (type === 'jwt' || type === 'oidc') && name.includes('@');
 }
 
-/** The key that finds a name whatever its case; undefined if case matters. It never equals the key of an exact name. */
+/** Whether folding would change more than a name's case. It turns the Kelvin sign into "k", for example. */
+export function isLookalike(name: string): boolean {
+  return name !== name.trim().normalize('NFC') || /[\u03f4\p{Surrogate}]/u.test(name);
+}
+
+/** The key that finds a name whatever its case; undefined if case matters. */
 export function anyCaseKey(type: string, name: string): string | undefined {
-  return OF_ADDRESSES.has(type) && name.includes('@')
-    ? aliasKey(`any case\0${foldedName(name)}`)
-    : undefined;
+  // Case doesn't count in a common name (RFC 5280 7.1), but it does in the path of a URI.
+  const isCaseless =
+    isAddress(type, name) || type === 'github' || (type === 'cert' && !name.includes('://'));
+  return isCaseless && !isLookalike(name) ? foldedKey(name) : undefined;
+}
+
+/** The key of a folded name. It differs from the key of the same name in its exact spelling. */
+export function foldedKey(name: string): string {
+  return aliasKey(`any case\0${foldedName(name)}`);
 }
 
 /** The index key of a group's alias. It ignores case and Unicode composition, which vary in reported names. */

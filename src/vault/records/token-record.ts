@@ -75,7 +75,11 @@ export interface TokenRecord {
 
 /** What an auth method reported about a caller. */
 export interface CarriedIdentity {
-  readonly alias: { readonly name: string; readonly metadata?: Readonly<Record<string, string>> };
+  readonly alias: {
+    readonly name: string;
+    readonly isCaseSensitive?: boolean;
+    readonly metadata?: Readonly<Record<string, string>>;
+  };
   /** Only the names that are aliases of groups. */
   readonly groups: readonly string[];
   /** For a first-time caller: see `aliasEpoch`. */

@@ -84,6 +84,10 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
     return this.#allowed.request.region ?? this.#deps.backend.region;
   }
 
+  keepsCase(storage: StorageView, mount: MountRef): boolean {
+    return this.#deps.operations.get(`${mount.type}.login`)?.keepsCase?.(storage, mount) === true;
+  }
+
   leaseDeferralMsMax(mount: MountRef): number {
     return leaseDeferralMsMax(this.#deps.freshness.ruleOf(mount));
   }

@@ -4,7 +4,7 @@ import { putWaiting, wantedFactors } from '../identity/factors/waiting-login.ts'
 import { aliasMountOf } from '../identity/identity-records.ts';
 import { entityOfLogin } from '../identity/login-entity.ts';
 import { lifeTimes } from '../mounts/tuning.ts';
-import type { TokenGrant } from '../plugin/logins/token-grant.ts';
+import type { LoginAlias, TokenGrant } from '../plugin/logins/token-grant.ts';
 import { wrongCredentials } from '../plugin/logins/wrong-credentials.ts';
 import type { LoginContext } from '../plugin/operations/contexts.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
@@ -83,8 +83,8 @@ export function admitCaller(
   const namespace = issuer.namespace.uuid;
   const mount = aliasMountOf(issuer.mount);
   const hash = (text: string) => authenticator.hash(text);
-  const newId = (name: string) =>
-    hasRule ? derivedEntityId(storage, { namespace, mount }, name, hash) : undefined;
+  const newId = (first: LoginAlias) =>
+    hasRule ? derivedEntityId(storage, { namespace, mount }, first, hash) : undefined;
   const scope = { namespace, mount, random, nowMs, newId };
   const identity = alias && entityOfLogin(storage, scope, alias, groups);
   return { identity, wanted: wantedFactors(storage, namespace, mount, identity) };

@@ -87,6 +87,7 @@ describe('a login by certificate', () => {
     const shared = (await login(await make({ name: 'CN=Temps' }))).json.auth.entity_id;
     await forgetExactAliases(tls.vault, shared);
     expect(await isLetIn({ name: 'CN=Temps, CN=cy' })).toBe(true);
+    expect(await isLetIn({ name: 'CN=Temps' })).toBe(false);
     await tls.ask(`POST identity/entity/id/${shared}`, { policies: 'no-payroll' });
     expect(await isLetIn({ name: 'CN=Temps, CN=di' })).toBe(false);
     await tls.ask(`DELETE identity/entity/id/${shared}`);

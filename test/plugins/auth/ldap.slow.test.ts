@@ -312,6 +312,37 @@ describe.skipIf(!hasDirectory)('a login with a directory', () => {
     await configure({ username_as_alias: false });
   });
 
+  it('gives no entity to a name that several people have, or that the entry lacks', async () => {
+    for (const uid of ['kim', 'lee']) await person(uid, 'right');
+    await configure({ userattr: 'displayname', userfilter: '(uid={{.Username}})' });
+    const statuses = async () => [
+      (await login('kim', 'right')).status,
+      (await login('lee', 'right')).status,
+    ];
+    await write(`uid=kim,${people()}`, 'displayName', 'Kim Lee');
+    expect(await statuses()).toEqual([200, 400]);
+    await write(`uid=lee,${people()}`, 'displayName', 'KIM  LEE');
+    expect(await statuses()).toEqual([400, 400]);
+    await configure({ username_as_alias: true });
+    expect(await statuses()).toEqual([200, 200]);
+    await configure({
+      userattr: 'uid',
+      userfilter: '({{.UserAttr}}={{.Username}})',
+      username_as_alias: false,
+    });
+  });
+
+  it('finds the alias that an administrator has written, also if case counts', async () => {
+    const { accessor } = (await http.ask('GET /v1/sys/auth/ldap')).json.data;
+    await person('Gwen', 'right');
+    for (const case_sensitive_names of [true, false]) {
+      await configure({ case_sensitive_names });
+      const alias = { name: 'Gwen', mount_accessor: accessor };
+      const { data } = (await http.ask('POST /v1/identity/entity-alias', alias)).json;
+      expect((await login('gwen', 'right')).json.auth.entity_id).toBe(data.canonical_id);
+    }
+  });
+
   it("updates the groups of all of a person's tokens at a renewal", async () => {
     await person('dora', 'right');
     const at = `cn=Night Shift,ou=groups,${directory.base}`;

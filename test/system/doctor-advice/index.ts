@@ -6,9 +6,10 @@ import { lastingMemberCases, memberCases } from './member-cases.ts';
 import { nodeCases } from './node-cases.ts';
 import { recordCases } from './record-cases.ts';
 import { lastingSealCases, sealCases } from './seal-cases.ts';
+import { sharedEntitiesCase } from './shared-entities-case.ts';
 import { smallCases as ofOneNode } from './small-cases.ts';
 
-export const smallCases = [...ofOneNode, importedWrapCase, ...recordCases];
+export const smallCases = [...ofOneNode, importedWrapCase, sharedEntitiesCase, ...recordCases];
 
 const undone = [...sealCases, ...memberCases, ...backupCases, ...nodeCases, ...accessCases];
 

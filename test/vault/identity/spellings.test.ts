@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { jwt } from '../../../src/plugins/auth/index.ts';
 import { identityArea, identityKind } from '../../../src/vault/identity/identity-records.ts';
-import { anyCaseKey } from '../../../src/vault/identity/names.ts';
-import { ROOT_NAMESPACE } from '../../../src/vault/records/record-areas.ts';
+import { anyCaseKey, foldedKey } from '../../../src/vault/identity/names.ts';
+import { encodeRecord, ROOT_NAMESPACE } from '../../../src/vault/records/record-areas.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
-import { changeStored } from '../../harness/change-stored.ts';
+import { changeStored, forgetExactAliases } from '../../harness/change-stored.ts';
 import { type IdentityProvider, startIdentityProvider } from '../../harness/identity-provider.ts';
 
 let http: HttpVault;
@@ -33,7 +33,7 @@ afterAll(async () => {
 async function entityOf(name: string, claim = 'email'): Promise<string> {
   const token = await provider.sign({ sub: 'somebody', aud: 'vault', [claim]: name });
   const { json } = await http.ask('POST /v1/auth/jwt/login', { role: claim, jwt: token });
-  return json.auth.entity_id;
+  return json.auth?.entity_id;
 }
 
 it('an e-mail address identifies a person in any letter case, and other names only exactly', async () => {
@@ -90,4 +90,49 @@ it('a disabled person who was stored when letter case mattered is refused in eve
     const { status } = await http.ask('POST /v1/auth/jwt/login', { role: 'email', jwt: token });
     expect([name, status]).toEqual([name, 400]);
   }
+});
+
+async function sharedNames(): Promise<readonly string[]> {
+  const { items } = await http.vault.call('identity.listEntityAliases', {});
+  return items.flatMap(({ name, mayBeShared }) => (mayBeShared ? [name] : []));
+}
+
+it.each([
+  ['sub', 'kai@one.example', 'Kai@one.example'],
+  ['email', 'kai@two.example', '\u212aai@two.example'],
+])(
+  'an address in %s that was shared with a similar one stays with its owner, and is reported',
+  async (claim, own, other) => {
+    const shared = await entityOf(own, claim);
+    await forgetExactAliases(http.vault, shared);
+    expect(await sharedNames()).not.toContain(own);
+    expect(await entityOf(other, claim)).not.toBeOneOf([shared, undefined]);
+    expect(await sharedNames()).toContain(own);
+    await http.ask(`POST /v1/identity/entity/id/${shared}`, { policies: 'no-payroll' });
+    expect(await entityOf(`${other} `, claim)).toBeUndefined();
+    expect(await entityOf(own, claim)).toBe(shared);
+  },
+);
+
+it('nobody gets an entity under a lookalike address until its alias is written', async () => {
+  const shared = await entityOf('\u212aim@shop.example');
+  await forgetExactAliases(http.vault, shared);
+  const [{ id, name }] = (await http.ask(`GET /v1/identity/entity/id/${shared}`)).json.data.aliases;
+  await changeStored(http.vault, (storage) => {
+    const path = [mount.uuid.replaceAll('-', ''), foldedKey(name)];
+    storage.put(
+      identityArea(ROOT_NAMESPACE, identityKind.aliasName),
+      path,
+      encodeRecord({ id: shared, alias: id }),
+    );
+  });
+  expect([await entityOf(name), await entityOf('kim@shop.example')]).toEqual([
+    undefined,
+    undefined,
+  ]);
+  expect(await sharedNames()).toContain(name);
+  await http.ask(`POST /v1/identity/entity-alias/id/${id}`, { name: 'kim@shop.example' });
+  expect(await entityOf('Kim@shop.example')).toBe(shared);
+  expect(await entityOf(name)).not.toBeOneOf([shared, undefined]);
+  expect(await sharedNames()).not.toContain('kim@shop.example');
 });

@@ -13,6 +13,7 @@ import { isForAnybody, type JwtRole } from './roles.ts';
 /** A person as a role identifies them by their claims. */
 export interface ClaimedIdentity {
   readonly name: string;
+  readonly isCaseSensitive?: boolean;
   /** The name after rounding, if it is a long number. */
   readonly misreadAs?: string;
   readonly metadata: Readonly<Record<string, string>>;
@@ -52,6 +53,8 @@ export function identityOf(role: JwtRole, claims: Claims): ClaimedIdentity {
   });
   return {
     name,
+    // Case counts in a subject (RFC 7519 4.1.2), even if it looks like an email address.
+    ...(/^\/?sub$/.test(role.userClaim) && name.includes('@') ? { isCaseSensitive: true } : {}),
     ...(user instanceof LongNumber ? { misreadAs: String(Number(name)) } : {}),
     metadata: Object.fromEntries(metadata) as Record<string, string>,
     groups:

@@ -1,5 +1,12 @@
-import type { Client, Entry } from 'ldapts';
-import { inName } from '../../../formats/ldap-names/index.ts';
+import {
+  AndFilter,
+  type Client,
+  type Entry,
+  EqualityFilter,
+  type Filter,
+  FilterParser,
+} from 'ldapts';
+import { dnKey, inName } from '../../../formats/ldap-names/index.ts';
 import { hasCode, StrongroomError } from '../../../lib/index.ts';
 import {
   causeCodeOf,
@@ -35,6 +42,12 @@ const REFUSALS: ReadonlySet<number | undefined> = new Set([
   resultCodes.noSuchObject,
   resultCodes.sizeLimitExceeded,
 ]);
+const HIDDEN: ReadonlySet<number | undefined> = new Set([
+  resultCodes.noSuchObject,
+  resultCodes.insufficientAccessRights,
+]);
+const NAME_ADVICE =
+  ', which would name their entity: choose a unique userattr, or set username_as_alias';
 const CLOSED_ACCOUNT = 'The account is locked, disabled or expired, or needs a new password';
 
 interface LookupContext extends Pick<ProofContext, 'log' | 'nowMs'> {
@@ -156,13 +169,54 @@ async function found(
   if (config.anonymousGroupSearch) await client.bind('', '');
   else if (config.binddn !== '' && password !== undefined)
     await client.bind(config.binddn, config.bindpass);
-  const [known = username] = textsOf(entry, userattr);
-  const name = config.usernameAsAlias ? nameTyped(config, entry, username) : known;
+  const [known] = textsOf(entry, userattr);
+  const spelled = config.usernameAsAlias ? nameTyped(config, entry, username) : known;
+  if (spelled === undefined)
+    throw wrongCredentials(`The user has no readable ${userattr}${NAME_ADVICE}`);
+  const name = config.caseSensitiveNames ? spelled : spelled.toLowerCase();
+  // The directory has just found only one person by the typed name.
+  if (!config.usernameAsAlias && name !== username)
+    await requireUnique(client, config, entry, name);
   return {
     dn: entry.dn,
-    name: config.caseSensitiveNames ? name : name.toLowerCase(),
-    groups: await groupsOf(client, config, entry.dn, known),
+    name,
+    groups: await groupsOf(client, config, entry.dn, known ?? username),
   };
+}
+
+/**
+ * The name identifies an entity, so nobody else who can log in may have it. Directories don't ensure that: two people
+ * in different folders can have the same `cn`.
+ * @throws StrongroomError `auth.wrong-credentials`
+ */
+async function requireUnique(
+  client: Client,
+  config: LdapConfig,
+  own: Entry,
+  name: string,
+): Promise<void> {
+  const { userattr, userdn, userfilter, binddn, discoverdn, upndomain } = config;
+  const looksUp = binddn !== '' || discoverdn;
+  const anybody =
+    looksUp || upndomain === ''
+      ? filled(userfilter.replace(/(?:\*|\{\{\s*\.Username\s*\}\})+/g, '*'), { UserAttr: userattr })
+      : `(${PRINCIPAL}=*)`;
+  const filter = new AndFilter({
+    filters: [
+      new EqualityFilter({ attribute: userattr, value: name }),
+      FilterParser.parseString(anybody),
+    ],
+  });
+  const scope = looksUp || upndomain !== '' ? 'sub' : 'one';
+  const found = await entries(client, userdn, { scope, filter, attributes: ['1.1'] }).catch(
+    (error: unknown) => {
+      // Some directories show a person only their own entry.
+      if (HIDDEN.has(resultCodeOf(error))) return [];
+      throw error;
+    },
+  );
+  if (found.length > 1 || found.some(({ dn }) => dnKey(dn) !== dnKey(own.dn)))
+    throw wrongCredentials(`Another user has the same ${userattr}${NAME_ADVICE}`);
 }
 
 /** Checks the password. A closed account is reported as a refused login, not as a fault of the directory. */
@@ -179,8 +233,8 @@ async function entries(
   client: Client,
   base: string,
   how: {
-    readonly scope: 'base' | 'sub';
-    readonly filter?: string;
+    readonly scope: 'base' | 'one' | 'sub';
+    readonly filter?: string | Filter;
     readonly attributes: readonly string[];
   },
 ): Promise<readonly Entry[]> {

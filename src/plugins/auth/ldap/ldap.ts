@@ -153,6 +153,7 @@ function login(rules: DirectoryRules): Operation {
       password: { type: 'string', sensitive: true, max: 1024, about: "The user's password" },
     },
     response: authResponse,
+    keepsCase: (storage, mount) => ldapConfig.read({ storage, mount })?.caseSensitiveNames === true,
     guessedName: ({ user }) => user.trim().toLowerCase(),
     run: {
       kind: 'login',

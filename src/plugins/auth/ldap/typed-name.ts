@@ -1,4 +1,5 @@
 import type { Entry } from 'ldapts';
+import { accountKey } from '../../../formats/ldap-names/index.ts';
 import { wrongCredentials } from '../../../vault/index.ts';
 import type { LdapConfig } from './config.ts';
 
@@ -39,7 +40,10 @@ export function nameTyped(config: Names, entry: Entry, typed: string): string {
       return isAround ? [text.slice(before.length, text.length - behind.length)] : [];
     }),
   );
-  const found = known.find((candidate) => normalised(candidate) === normalised(typed));
+  // The closest spelling counts, because a less close one may also be somebody else's name.
+  const [found] = [(name: string) => name, accountKey, normalised].flatMap((key) =>
+    known.filter((candidate) => key(candidate) === key(typed)),
+  );
   if (found !== undefined) return found;
   throw wrongCredentials('The directory spells this name differently');
 }

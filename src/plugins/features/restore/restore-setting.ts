@@ -78,6 +78,7 @@ function readContext(job: RestoreJob, storage: StorageView, at: MountIn): ReadCo
   return {
     ...job.secretContext(storage, at),
     egress: at.mount.egress,
+    keepsCase: (view, mount) => job.context.keepsCase(view, mount),
     log,
     random,
     remoteAddress,

@@ -17,7 +17,7 @@ import {
   identityKind,
   isBlocked,
 } from '../../identity/identity-records.ts';
-import { aliasName } from '../../identity/names.ts';
+import { mayBeShared } from '../../identity/misread-alias.ts';
 import type { MessageOf } from '../../plugin/messages/message.ts';
 import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
 import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
@@ -26,7 +26,7 @@ import { type Setting } from '../../plugin/settings/setting.ts';
 import { describeAlias } from './entity-operations.ts';
 import * as messages from './identity-messages.ts';
 import { checkTexts, invalid, notFound, requireRightTo } from './identity-settings.ts';
-import { mountOfAccessor, mountOfIssuer } from './mount-of-accessor.ts';
+import { aliasName, mountOfAccessor, mountOfIssuer } from './mount-of-accessor.ts';
 
 const PATH = 'identity/entity-alias';
 /** The alias path that older clients use. */
@@ -121,7 +121,11 @@ export function aliasOperations(): readonly Operation[] {
             const found = aliasOf(c, key);
             if (found === undefined) return undefined;
             const { alias, entity } = found;
-            return { ...messages.listedItem(key, alias, [alias]), canonicalId: entity.id };
+            return {
+              ...messages.listedItem(key, alias, [alias]),
+              canonicalId: entity.id,
+              mayBeShared: mayBeShared(alias),
+            };
           });
         },
       },
@@ -133,7 +137,7 @@ async function idOfName(c: ReadContext, request: AliasChange) {
   const { mountAccessor, name: input } = ofIssuer(c, request);
   if (mountAccessor === '' || input === '') return undefined;
   const mount = await mountOfAccessor(c.storage, c.namespace, mountAccessor);
-  const name = aliasName(mount.type, input);
+  const name = aliasName(c, mount, input);
   const holder =
     name === '' ? undefined : entityIdOfAlias(c.storage, c.namespace.uuid, mount, name);
   return holder && named(c, holder, mount, name)?.alias.id;
@@ -151,7 +155,7 @@ async function putAlias(c: WriteContext, input: AliasChange) {
     request.mountAccessor === '' && byId !== undefined
       ? byId.alias.mount
       : await mountOfAccessor(storage, c.namespace, request.mountAccessor);
-  const name = request.name === '' ? (byId?.alias.name ?? '') : aliasName(mount.type, request.name);
+  const name = request.name === '' ? (byId?.alias.name ?? '') : aliasName(c, mount, request.name);
   if (name === '') throw invalid('the name of an alias is empty');
   const holder = entityIdOfAlias(storage, namespace, mount, name);
   const byName = holder === undefined ? undefined : named(c, holder, mount, name);

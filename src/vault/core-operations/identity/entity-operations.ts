@@ -116,7 +116,7 @@ export function describeEntity({ storage, namespace }: ReadContext, record: Enti
 }
 
 export function describeAlias(
-  { mount, mergedFrom = [], isExact: _isExact, ...alias }: AliasRecord,
+  { mount, mergedFrom = [], isExact: _isExact, isShared: _isShared, ...alias }: AliasRecord,
   entityId: string,
 ) {
   return {

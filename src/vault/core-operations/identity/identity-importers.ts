@@ -33,13 +33,13 @@ import {
   type Membership,
   TOKEN_MOUNT,
 } from '../../identity/identity-records.ts';
-import { aliasName, groupAliasKey } from '../../identity/names.ts';
+import { groupAliasKey } from '../../identity/names.ts';
 import { requireOuterCapacity, withOuterMembers } from '../../identity/outer-members.ts';
 import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import { isCreationNoted } from '../../records/hold.ts';
 import { encodeRecord } from '../../records/record-areas.ts';
 import { checkIdentityName, policiesOf } from './identity-settings.ts';
-import { mountOfAccessor } from './mount-of-accessor.ts';
+import { aliasName, mountOfAccessor } from './mount-of-accessor.ts';
 import { splitMembers } from './split-members.ts';
 
 /** An alias that names its auth method by its accessor; "" for tokens that are created for an entity. */
@@ -202,13 +202,14 @@ function requireImported<Holder extends EntityRecord | GroupRecord>(holder: Hold
 const mounts = new WeakMap<object, Map<string, AliasMount>>();
 
 async function located<Alias extends { readonly name: string; readonly accessor: string }>(
-  { storage, namespace }: ImportContext,
+  c: ImportContext,
   { accessor, ...alias }: Alias,
 ) {
+  const { storage, namespace } = c;
   const known = mounts.get(storage) ?? new Map([['', TOKEN_MOUNT]]);
   const mount = known.get(accessor) ?? (await mountOfAccessor(storage, namespace, accessor));
   mounts.set(storage, known.set(accessor, mount));
-  return { ...alias, name: aliasName(mount.type, alias.name), mount };
+  return { ...alias, name: aliasName(c, mount, alias.name), mount };
 }
 
 /** Leaves out the methods that an earlier release has imported, because its notes name none. */

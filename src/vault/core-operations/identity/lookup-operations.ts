@@ -1,7 +1,6 @@
 import { entityIdOfAlias, entityIdOfName, readEntity } from '../../identity/entities.ts';
 import { groupIdOfAlias, groupIdOfName, readGroup } from '../../identity/groups.ts';
 import type { AliasMount } from '../../identity/identity-records.ts';
-import { aliasName } from '../../identity/names.ts';
 import type { MessageOf } from '../../plugin/messages/message.ts';
 import type { ReadContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
@@ -11,7 +10,7 @@ import { groupOfAliasId } from './group-alias-operations.ts';
 import { describeGroup } from './group-operations.ts';
 import * as messages from './identity-messages.ts';
 import { invalid, notFound } from './identity-settings.ts';
-import { findMountOfAccessor } from './mount-of-accessor.ts';
+import { aliasName, findMountOfAccessor } from './mount-of-accessor.ts';
 
 type LookupRequest = MessageOf<typeof messages.lookupRequest>;
 
@@ -34,7 +33,7 @@ export function lookupOperations(): readonly Operation[] {
             name: (name) => entityIdOfName(c.storage, at, name),
             aliasId: (alias) => aliasOf(c, alias)?.entity.id,
             alias: (mount, name) =>
-              entityIdOfAlias(c.storage, at, mount, aliasName(mount.type, name)),
+              entityIdOfAlias(c.storage, at, mount, aliasName(c, mount, name)),
           });
           const found = id === undefined ? undefined : readEntity(c.storage, at, id);
           if (found === undefined) throw notFound();

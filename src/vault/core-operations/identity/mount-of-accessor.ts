@@ -4,8 +4,10 @@ import {
   identityKind,
   TOKEN_MOUNT,
 } from '../../identity/identity-records.ts';
+import { foldedName } from '../../identity/names.ts';
 import { issuerPath, mountOfProfile, profileArea } from '../../identity/oauth-profiles.ts';
-import { accessorOf, storedMounts } from '../../records/mount-record.ts';
+import type { ReadContext } from '../../plugin/operations/contexts.ts';
+import { accessorOf, mountRef, storedMounts } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import type { OAuthProfile } from '../../records/oauth-profile.ts';
 import { decodeRecord } from '../../records/record-areas.ts';
@@ -39,6 +41,22 @@ export async function findMountOfAccessor(
     if (mount.accessor === accessor) return mount;
   }
   return undefined;
+}
+
+/** Auth methods that accept names in any case and store them in lower case. */
+const FOLDING: ReadonlySet<string> = new Set(['userpass', 'ldap', 'scep', 'token']);
+
+/** Converts a name to the spelling of its auth method's logins, so that nobody is stored twice. */
+export function aliasName(
+  c: Pick<ReadContext, 'storage' | 'namespace' | 'keepsCase'>,
+  { type, path }: AliasMount,
+  input: string,
+): string {
+  if (!FOLDING.has(type)) return input;
+  const record = storedMounts.read(c.storage, c.namespace.uuid, path.split('/'));
+  const isKept =
+    record !== undefined && c.keepsCase(c.storage, mountRef(c.namespace.uuid, path, record));
+  return isKept ? input : foldedName(input);
 }
 
 /**

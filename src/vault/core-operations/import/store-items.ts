@@ -166,6 +166,7 @@ function contextOf(
     namespace,
     caller,
     secrets: c.secrets,
+    keepsCase: (...at) => c.keepsCase(...at),
     egress: c.egress,
     wrapMs,
     remoteAddress,

@@ -52,6 +52,8 @@ export interface TokenGrant {
 export interface LoginAlias {
   /** The name, always in the same spelling, because two spellings would be two people. */
   readonly name: string;
+  /** Another letter case is another person, although the method's other names may ignore it. */
+  readonly isCaseSensitive?: boolean;
   /** The shortened name under which releases before 0.5.0 stored this person, and possibly others. */
   readonly misreadAs?: string;
   /** Facts about the person that policies can use. */

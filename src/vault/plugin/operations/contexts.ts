@@ -60,6 +60,8 @@ interface AuthorisedContext<Storage extends StorageView> extends OperationContex
   readonly caller: Caller;
   /** The way to secrets other than the one at the request's own path. */
   readonly secrets: SecretGuard;
+  /** Whether an auth method's mount keeps the case of names that the method usually stores in lower case. */
+  keepsCase(storage: StorageView, mount: MountRef): boolean;
   /** For an approved request: the revision at which it was submitted. Approvers may not have seen later data. */
   readonly approvedRevision?: number | undefined;
   /** For an approved request: whether it also meets another rule for approval. */

@@ -115,6 +115,8 @@ export interface OperationOptions<
    * this one still applies.
    */
   readonly isReadAt?: string;
+  /** For logins whose names are usually stored in lower case: whether this mount keeps their case. */
+  readonly keepsCase?: (storage: StorageView, mount: MountRef) => boolean;
   /** For logins: the requested role, if no field names it. Quotas use it. */
   roleOf?(
     storage: Pick<StorageView, 'get'>,
@@ -248,6 +250,7 @@ export interface Operation extends OperationFace {
   readonly isCreatedByEither: boolean;
   /** The other path at which `read` is also enough. */
   readonly isReadAt: ((request: Payload) => string) | undefined;
+  readonly keepsCase: ((storage: StorageView, mount: MountRef) => boolean) | undefined;
   /** The role of a login in lower case; "" if there is none. */
   roleOf(storage: Pick<StorageView, 'get'>, mount: MountRef, request: Payload): string;
   /** The name whose wrong passwords are counted; undefined if the login has no password. */
@@ -356,6 +359,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
       options.isReadAt === undefined
         ? undefined
         : pathFinder({ pathTemplate: options.isReadAt, request: options.request }),
+    keepsCase: options.keepsCase,
     roleOf: (storage, mount, request) =>
       (options.roleOf?.(storage, mount, typed(request)) ?? roleIn(request)).toLowerCase(),
     guessedName: (request) => options.guessedName?.(typed(request)),

@@ -39,7 +39,7 @@ export function issueLocally(
   const { alias, groups = [] } = grant;
   const isNew =
     alias !== undefined &&
-    entityIdOfAlias(scratch, namespace.uuid, mount, alias.name) === undefined;
+    entityIdOfAlias(scratch, namespace.uuid, mount, alias.name, alias) === undefined;
   const { identity, wanted } = admitCaller(scratch, issuer, grant);
   if (wanted.length > 0) throw new NeedsLeader('The login needs a second factor');
   const { record: usual, warnings } = loginRecord(issuer, grant, identity);
