@@ -7,7 +7,7 @@ import { endLookups } from './requests/name-lookup.ts';
 
 /** Runs the command of this process, and ends it. */
 export async function runProcess(): Promise<never> {
-  // Deprecation warnings are off, because Node would print one at every start if a TLS server's name is an IP address.
+  // Deprecation warnings are off, because users can do nothing about those of our libraries.
   process.noDeprecation = true;
 
   // SIGUSR1 is ignored, because otherwise Node would open its debugger, which gives everybody on this machine access to

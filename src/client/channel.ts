@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { connect, isIP } from 'node:net';
+import { connect } from 'node:net';
 import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls';
 import { type ChannelOptions, Client, connectivityState, credentials } from '@grpc/grpc-js';
-import { caOption } from '../lib/index.ts';
+import { caOption, grpcServerName } from '../lib/index.ts';
 import { type Address, isPlaintext } from './address.ts';
 import { whyNotConnected } from './connect-failure.ts';
 import { unreachable } from './failures.ts';
@@ -32,17 +32,12 @@ export function openChannel(address: Address, settings: ClientSettings): Client 
     maxVersion: 'TLSv1.3',
     ...caOption(settings.ca),
   });
-  // RFC 6066 3 allows no IP address as a server name, so a placeholder is sent. The certificate is checked for the
-  // address.
-  const serverName = settings.serverName ?? (isIP(host) === 0 ? undefined : 'localhost');
   const checkIdentity = (_: string, certificate: PeerCertificate) =>
     checkServerIdentity(host, certificate);
   return new Client(
     target,
     credentials.createFromSecureContext(context, { checkServerIdentity: checkIdentity }),
-    serverName === undefined
-      ? options
-      : { ...options, 'grpc.ssl_target_name_override': serverName },
+    { ...options, ...grpcServerName(settings.serverName ?? host) },
   );
 }
 

@@ -1,6 +1,6 @@
 import { connect } from 'node:tls';
 import type { Client, ServiceError } from '@grpc/grpc-js';
-import { type ConnectFailure, connectFailureIn, splitAddress } from '../lib/index.ts';
+import { type ConnectFailure, connectFailureIn, serverNameOf, splitAddress } from '../lib/index.ts';
 
 const PROBE_MS = 1_000;
 const UNKNOWN =
@@ -27,7 +27,12 @@ export async function whyNotConnected(
 function speaksTls(target: string): Promise<boolean> {
   const { host, port } = splitAddress(target);
   return new Promise((resolve) => {
-    const socket = connect({ host, port, rejectUnauthorized: false });
+    const socket = connect({
+      host,
+      port,
+      servername: serverNameOf(host),
+      rejectUnauthorized: false,
+    });
     const end = (isSecure: boolean) => () => {
       socket.destroy();
       resolve(isSecure);

@@ -124,6 +124,7 @@ export {
 } from './network/networks.ts';
 export { type OnBack, ReachabilityProbes } from './network/reachability-probes.ts';
 export { readBody, responseBytes, responseText } from './network/read-body.ts';
+export { grpcServerName, serverNameOf, serverNameOptions } from './network/server-name.ts';
 export { isStoreAddress } from './network/store-address.ts';
 export { addressUnavailable, splitAddress, TcpPort } from './network/tcp-port.ts';
 export { CaFile, caOption, caText, readCaFolder, type TrustedCa } from './network/trusted-ca.ts';

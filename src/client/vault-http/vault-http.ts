@@ -6,7 +6,7 @@ import {
   Agent as PlainAgent,
 } from 'node:http';
 import { type RequestOptions, Agent as SecureAgent } from 'node:https';
-import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import {
   type Backoff,
   CaFile,
@@ -25,6 +25,7 @@ import {
   responseBytes,
   StrongroomError,
   SystemRandom,
+  serverNameOptions,
   sleep,
   spreadBackoffMs,
   stringifyExactly,
@@ -263,16 +264,14 @@ export function tlsOptions(options: Omit<VaultHttpOptions, 'addresses'>): Connec
     ...caOption(ca),
     ...(certificate === undefined ? {} : { cert: certificate }),
     ...(privateKey === undefined ? {} : { key: privateKey }),
-    ...(serverName === undefined ? {} : { servername: serverName }),
+    ...(serverName ? serverNameOptions(serverName) : {}),
     ...(skipsVerification === true ? { rejectUnauthorized: false } : {}),
   };
 }
 
 /** Asks for the certificate with this name, and checks it for the host. */
 export function sniOptions(sni: string | undefined, host: string): ConnectionOptions {
-  if (sni === undefined) return {};
-  const plain = host.replace(/^\[(.*)\]$/, '$1');
-  return { servername: sni, checkServerIdentity: (_, found) => checkServerIdentity(plain, found) };
+  return sni === undefined ? {} : serverNameOptions(sni, host);
 }
 
 function parseAddress(address: string): URL {

@@ -1,7 +1,6 @@
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { isIP } from 'node:net';
-import { type Reach, responseBytes } from '../../lib/index.ts';
+import { type Reach, responseBytes, serverNameOf } from '../../lib/index.ts';
 import { egressAgent } from './egress-agent.ts';
 
 const RESPONSE_BYTES_MAX = 1024 * 1024;
@@ -49,7 +48,7 @@ export async function sendOutside(url: URL, query: OutsideRequest): Promise<Http
         signal,
         agent,
         // Node would otherwise check the certificate for the name in a `host` header, if there is one.
-        servername: isIP(host) === 0 ? host : '',
+        servername: serverNameOf(host),
         headers: {
           ...(hostname === host ? {} : { host: url.host }),
           ...headers,

@@ -6,6 +6,7 @@ import {
   deferred,
   type Reach,
   RecentCache,
+  serverNameOf,
   systemClock,
 } from '../../lib/index.ts';
 import { type DirectorySettings, hostOf, urlsOf } from './directory-settings.ts';
@@ -120,9 +121,9 @@ async function untilAny(promises: readonly Promise<unknown>[], ms: number): Prom
 }
 
 function open(Connection: typeof Client, settings: ReachedDirectory, url: string): Attempt {
-  const tls = tlsOptions(settings);
   const { reach } = settings;
   const host = hostOf(url);
+  const tls = { ...tlsOptions(settings), host, servername: serverNameOf(host) };
   let socket: Socket | undefined;
   const client = new Connection({
     url,
@@ -131,7 +132,7 @@ function open(Connection: typeof Client, settings: ReachedDirectory, url: string
     strictDN: false,
     // TLS options are only passed for ldaps://, because with any of them the library uses TLS from the first byte.
     ...(url.startsWith('ldaps:') && {
-      tlsOptions: { ...tls, host },
+      tlsOptions: tls,
       createSecureConnection: ((port: number, _: string, options: ConnectionOptions) =>
         (socket = connectTls({ ...options, port, ...reach.to(host) }))) as typeof connectTls,
     }),
@@ -146,7 +147,7 @@ function open(Connection: typeof Client, settings: ReachedDirectory, url: string
     if (settings.starttls && url.startsWith('ldap:')) {
       // The library has no timeout for this handshake.
       const timeoutMs = bounded(settings.connectionTimeoutMs);
-      if (!(await untilAny([client.startTLS({ ...tls, host })], timeoutMs)))
+      if (!(await untilAny([client.startTLS(tls)], timeoutMs)))
         throw new Error('Connection timeout');
     }
     // The library only connects with its first request.

@@ -9,10 +9,15 @@ import { get } from 'node:https';
 import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { checkServerIdentity } from 'node:tls';
 import { promisify } from 'node:util';
 import * as z from 'zod';
-import { allowUnpackingIn, errorMessage, isStoreAddress, TcpPort } from '../../lib/index.ts';
+import {
+  allowUnpackingIn,
+  errorMessage,
+  isStoreAddress,
+  serverNameOptions,
+  TcpPort,
+} from '../../lib/index.ts';
 import { receiverOf } from '../audit/audit-targets.ts';
 import { once, removeUnlessLocked } from '../backups/storage/backup-storage.ts';
 import { openBackupStorage, storageConfigOf } from '../backups/storage/open-backup-storage.ts';
@@ -196,8 +201,7 @@ async function compareClock(address: string) {
   const request = get(`https://${address}/v1/sys/health`, {
     ca,
     // That name only selects the cluster's certificate, which is for the node's hosts.
-    servername: NODE_SERVER_NAME,
-    checkServerIdentity: (_, certificate) => checkServerIdentity(hostOf(address), certificate),
+    ...serverNameOptions(NODE_SERVER_NAME, hostOf(address)),
     signal,
     agent: false,
   });

@@ -5,7 +5,7 @@ import {
   type BrokeredService,
   databaseAddress,
 } from '../../../formats/broker-rules/index.ts';
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, serverNameOf } from '../../../lib/index.ts';
 import { fieldOf } from '../insertion/credential-fields.ts';
 import type { OutsideServers } from '../proxy/outside-servers.ts';
 import { Refusal, unreachable } from '../proxy/refusal.ts';
@@ -82,7 +82,7 @@ export async function secured(socket: Socket, target: DatabaseTarget): Promise<T
   if (socket.readableLength > 0) throw new Refusal(502, 'The database sends data before TLS');
   const secure = connectTls({
     socket,
-    servername: /^[\d.]+$|^\[/.test(host) ? '' : host,
+    servername: serverNameOf(host),
     host: host.replace(/^\[(.*)\]$/, '$1'),
     ...(service.caCert === '' ? { secureContext: servers.usualContext() } : { ca: service.caCert }),
     rejectUnauthorized: needsVerification(target),

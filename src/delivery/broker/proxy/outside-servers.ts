@@ -4,9 +4,9 @@ import {
   type RequestOptions as SecureOptions,
   request as secureRequest,
 } from 'node:https';
-import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
+import { connect, type LookupFunction, type Socket } from 'node:net';
 import * as tls from 'node:tls';
-import { Networks, RecentCache } from '../../../lib/index.ts';
+import { Networks, RecentCache, serverNameOf } from '../../../lib/index.ts';
 import { connectThroughProxy, egressAgent } from '../../../outbound/egress/index.ts';
 import { type LimitedReach, outsideReach } from '../../../outbound/reach/index.ts';
 import type { BrokerOptions } from '../broker.ts';
@@ -62,7 +62,7 @@ export class OutsideServers {
       // Without the protocol, the agent for a proxy doesn't find its pooled connections.
       protocol: 'https:',
       agent: (await this.#proxyFor(origin)) ?? agents.secure,
-      servername: isIP(to.host) === 0 ? host : '',
+      servername: serverNameOf(host),
       secureContext: agents.context(),
     };
     return secureRequest(secure);

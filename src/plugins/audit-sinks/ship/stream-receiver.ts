@@ -1,7 +1,7 @@
-import { connect as connectPlain, isIP, type Socket } from 'node:net';
+import { connect as connectPlain, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { connect as connectTls } from 'node:tls';
-import { caOption } from '../../../lib/index.ts';
+import { caOption, serverNameOf } from '../../../lib/index.ts';
 import { type Ending, type Receiver, type ReceiverAddress, undelivered } from './receiver.ts';
 
 const CONNECT_MS_MAX = 5_000;
@@ -115,10 +115,5 @@ function begin(url: URL, ca: ReceiverAddress['ca']): Socket {
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const port = Number(url.port);
   if (url.protocol === 'tcp:') return connectPlain({ host, port });
-  return connectTls({
-    host,
-    port,
-    ...(isIP(host) === 0 ? { servername: host } : {}),
-    ...caOption(ca),
-  });
+  return connectTls({ host, port, servername: serverNameOf(host), ...caOption(ca) });
 }

@@ -1,4 +1,5 @@
 import { type ChannelCredentials, type ChannelOptions, Client } from '@grpc/grpc-js';
+import { grpcServerName, splitAddress } from '../../../lib/index.ts';
 
 const common: ChannelOptions = {
   // A company's proxy is for connections out of its network, not between nodes.
@@ -15,5 +16,6 @@ export function openPeerClient(
   credentials: ChannelCredentials,
   options: ChannelOptions = {},
 ): Client {
-  return new Client(address, credentials, { ...options, ...common });
+  const serverName = grpcServerName(splitAddress(address).host);
+  return new Client(address, credentials, { ...options, ...common, ...serverName });
 }

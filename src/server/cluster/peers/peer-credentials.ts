@@ -31,12 +31,12 @@ const channelCredentials = new WeakMap<NodeTls, Map<string, ChannelCredentials>>
 
 function makeChannelCredentials(tls: NodeTls, peer: Called): ChannelCredentials {
   return ChannelCredentials.createFromSecureContext(createSecureContext(peerContext(tls)), {
-    checkServerIdentity(host, { subjectaltname }) {
+    checkServerIdentity(_, { subjectaltname }) {
       const found = identityInAltNames(subjectaltname);
       const node = peer.node ?? found?.node;
       if (found?.clusterId === peer.clusterId && found.node === node) return undefined;
       const wanted = node === undefined ? 'this cluster' : nodeUri({ ...peer, node });
-      return new Error(`The certificate at ${host} does not belong to ${wanted}`);
+      return new Error(`The peer's certificate does not belong to ${wanted}`);
     },
   });
 }

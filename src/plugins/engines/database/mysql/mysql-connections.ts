@@ -1,4 +1,4 @@
-import { connect, isIP, type Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import type {
   Connection,
   ConnectionOptions,
@@ -282,12 +282,13 @@ export class MysqlConnections implements AsyncDisposable {
     }
     const { host, port } = target;
     const allowed = reach.to(host);
+    const expected = this.#settings.details.tlsServerName || host;
     return {
       ...common,
       // The driver expects this name in the server's certificate.
-      host: this.#settings.details.tlsServerName || host,
+      host: expected,
       port,
-      stream: () => socketTo(allowed, port),
+      stream: () => socketTo(allowed, port, expected),
     };
   }
 
@@ -326,7 +327,11 @@ async function requireWritable(connection: Connection): Promise<void> {
     });
 }
 
-function socketTo({ host, lookup }: ReturnType<Reach['to']>, port: number): Socket {
+function socketTo(
+  { host, lookup }: ReturnType<Reach['to']>,
+  port: number,
+  expected: string,
+): Socket {
   const socket = connect({
     host,
     port,
@@ -334,8 +339,8 @@ function socketTo({ host, lookup }: ReturnType<Reach['to']>, port: number): Sock
     keepAlive: true,
     lookup,
   });
-  // Node checks a certificate against the socket's host name, which it does not set for an IP address.
-  return isIP(host) === 0 ? socket : Object.assign(socket, { _host: host });
+  // The driver names no server for an IP address, and Node then checks the certificate against this field.
+  return Object.assign(socket, { _host: expected });
 }
 
 function isLoginRejected(error: unknown): boolean {

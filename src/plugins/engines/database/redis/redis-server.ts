@@ -1,5 +1,5 @@
 import type { RedisClientType } from '@redis/client';
-import type { Reach } from '../../../../lib/index.ts';
+import { type Reach, serverNameOf } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import type { Details } from '../connection-fields.ts';
 import type { RedisNode } from './address.ts';
@@ -82,6 +82,7 @@ export class RedisServer implements Disposable {
     const ca = caCert || tlsCa;
     const tls = {
       tls: true,
+      servername: serverNameOf(host),
       rejectUnauthorized: !insecureTls,
       ...(ca === '' ? {} : { ca }),
     } as const;
