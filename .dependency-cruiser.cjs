@@ -8,7 +8,7 @@ const mayImport = {
   // Makes the permission to connect. Plug-ins may not import it, so they have only the one that their mount gives them.
   'outbound/reach': ['lib'],
   'outbound/egress': ['outbound/reach', 'lib'],
-  'outbound/ldap': ['lib'],
+  'outbound/ldap': ['formats/connection-strings', 'lib'],
   'outbound/aws': ['outbound/egress', 'outbound/reach', 'lib'],
   'outbound/google': ['outbound/egress', 'outbound/reach', 'lib'],
   'outbound/azure': ['outbound/egress', 'outbound/reach', 'lib'],
@@ -39,6 +39,7 @@ const mayImport = {
     'outbound/reach',
     'outbound/aws',
     'formats/broker-rules',
+    'formats/connection-strings',
     'outbound/egress',
     'formats/key-pairs',
     'delivery/masking',
@@ -103,6 +104,7 @@ const mayImport = {
     'lib/telemetry',
   ],
   vault: [
+    'formats/connection-strings',
     'formats/claims',
     'formats/base32',
     'outbound/reach',
@@ -163,6 +165,7 @@ const mayImport = {
     'formats/ldap-names',
     'formats/principals',
     'formats/base32',
+    'formats/connection-strings',
     'formats/database-setup',
     'plugins/external',
     'plugins/account-rotation',
@@ -202,7 +205,8 @@ const mayImport = {
   client: ['client/own-identity', 'lib', 'lib/wire'],
   // These also run in browsers, so they use nothing of Node.
   'formats/secret-files': ['lib'],
-  'formats/database-setup': [],
+  'formats/connection-strings': [],
+  'formats/database-setup': ['formats/connection-strings'],
   'formats/kmip-clients': [],
   'formats/qr-code': [],
   'formats/setting-pages': [],
@@ -253,6 +257,7 @@ const mayImport = {
     'lib/telemetry',
   ],
   'cli/migration': [
+    'formats/connection-strings',
     'formats/principals',
     'client',
     'formats/hcl',
@@ -277,6 +282,7 @@ const mayImport = {
     'client',
     'delivery/broker-access',
     'delivery/run',
+    'formats/connection-strings',
     'formats/database-setup',
     'formats/kmip-clients',
     'delivery',
@@ -426,6 +432,7 @@ for (const folder of folders) {
 // The console runs in browsers. Of lib/ and lib/wire/ it takes types alone.
 const consoleMayImport = [
   'formats/broker-rules',
+  'formats/connection-strings',
   'formats/database-setup',
   'formats/kmip-clients',
   'formats/line-diff',

@@ -1,3 +1,4 @@
+import { keywordValue } from '../../../src/formats/connection-strings/index.ts';
 import type { ResponseFields } from '../components/messages.ts';
 
 export type DatabaseAddress = Omit<ResponseFields<'database.getAddress'>, 'revision'>;
@@ -26,7 +27,9 @@ export function connectCommand(
         user: username,
         sslmode: tls,
       };
-      const pairs = Object.entries(settings).map(([name, value]) => `${name}=${libpqValue(value)}`);
+      const pairs = Object.entries(settings).map(
+        ([name, value]) => `${name}=${keywordValue(value)}`,
+      );
       return ['psql', pairs.join(' ')];
     }
     case 'mysql':
@@ -58,7 +61,3 @@ const REDIS_TLS: Readonly<Record<string, readonly string[]>> = {
   require: ['--tls', '--insecure'],
   'verify-full': ['--tls'],
 };
-
-function libpqValue(value: string): string {
-  return /^[^\s'\\]+$/.test(value) ? value : `'${value.replace(/['\\]/g, '\\$&')}'`;
-}

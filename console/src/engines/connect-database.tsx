@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { percentDecoded, readUrl, write } from '../../../src/formats/connection-strings/index.ts';
 import {
   type DatabaseAddress,
   parseDatabaseAddress,
@@ -32,11 +33,10 @@ export function ConnectDatabase(props: {
   const read = parseDatabaseAddress(address.trim());
   const type = (text: string) => {
     // People often paste an address with its password, which must not stay readable.
-    const url = URL.canParse(text.trim()) ? new URL(text.trim()) : undefined;
-    if (url === undefined || url.password === '') return setAddress(text);
-    setPassword(decodeURIComponent(url.password));
-    url.password = '';
-    setAddress(url.href);
+    const url = readUrl(text);
+    if (!url?.password || url.hosts === '' || url.isAmbiguous) return setAddress(text);
+    setPassword(percentDecoded(url.password));
+    setAddress(write({ ...url, password: undefined }));
   };
   const connect = async () => {
     if ('problem' in read)
@@ -150,8 +150,8 @@ function connectionBody({
 
 /** The name of the database, or else of its host. */
 function nameIn(address: string): string {
-  const url = URL.canParse(address.trim()) ? new URL(address.trim()) : undefined;
-  const [, database = ''] = url?.pathname.split('/') ?? [];
-  const name = /^\d*$/.test(database) ? (url?.hostname.split('.')[0] ?? '') : database;
+  const url = readUrl(address);
+  const [database = ''] = url?.database?.split('/') ?? [];
+  const name = /^\d*$/.test(database) ? (url?.hosts.split(/[.,:]/)[0] ?? '') : database;
   return name.replace(/[^\w-]+/g, '-');
 }

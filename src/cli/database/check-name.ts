@@ -1,15 +1,18 @@
+import {
+  postgresServers,
+  postgresSettings,
+  readDsn,
+  readPostgres,
+  readServers,
+  readUrl,
+} from '../../formats/connection-strings/index.ts';
 import { type DatabaseAddress, databaseOfRole } from '../../formats/database-setup/index.ts';
 import { hasCode, invalidRequest, StrongroomError } from '../../lib/index.ts';
 import type { CallOperation } from '../../lib/wire/index.ts';
 
 type Settings = Partial<DatabaseAddress['settings']>;
 
-const DEFAULT_PORTS: Readonly<Record<string, string>> = {
-  postgres: '5432',
-  mysql: '3306',
-  mongodb: '27017',
-  redis: '6379',
-};
+const DEFAULT_PORTS = { postgres: 5432, mysql: 3306, mongodb: 27_017, redis: 6379 };
 
 /**
  * Rejects a name whose connection or roles are for another database, because the users of its roles would get logins for
@@ -57,24 +60,28 @@ export async function checkName(
 }
 
 /** The database of a connection, as a text for each of its servers that does not depend on the spelling. */
-function locationOf({
-  pluginName,
-  connectionUrl,
-  host,
-  port,
-  username,
-}: Settings): readonly string[] {
-  const kind = Object.keys(DEFAULT_PORTS).find((one) => `${pluginName}`.includes(one)) ?? '';
-  const url = `${connectionUrl ?? `@${host}:${port ?? ''}`}`;
-  const [, servers = '', path, query] = /@(?:tcp\()?([^/?)]*)\)?\/?([^?]*)(.*)/.exec(url) ?? [];
-  const options = new URLSearchParams(query);
-  // In MySQL and Redis, the roles name the database.
-  const database = ['mysql', 'redis'].includes(kind)
-    ? ''
-    : options.get('dbname') || path || username;
-  return (options.get('host') ?? servers).split(',').map((server) => {
-    const [, name = '', number] = /^(.*?)(?::(\d*))?$/.exec(server.toLowerCase()) ?? [];
-    const machine = ['127.0.0.1', '[::1]'].includes(name) ? 'localhost' : name;
-    return `${kind} ${machine} ${options.get('port') || number || DEFAULT_PORTS[kind]} ${database}`;
+function locationOf(settings: Settings): readonly string[] {
+  const [kind = '', port = 0] =
+    Object.entries(DEFAULT_PORTS).find(([one]) => `${settings['pluginName']}`.includes(one)) ?? [];
+  const { servers = [], database } = addressIn(settings, kind, Number(settings['port'] ?? port));
+  return servers.map((server) => {
+    const host = ['127.0.0.1', '::1'].includes(server.host) ? 'localhost' : server.host;
+    return `${kind} ${host.toLowerCase()} ${server.port} ${database}`;
   });
+}
+
+function addressIn(
+  { connectionUrl = '', host = '', username }: Settings,
+  kind: string,
+  port: number,
+) {
+  const read = { postgres: readPostgres, mysql: readDsn }[kind] ?? readUrl;
+  const parts = read(`${connectionUrl}`);
+  if (parts !== undefined && kind === 'postgres') {
+    const settings = postgresSettings(parts);
+    return { servers: postgresServers(settings), database: settings['dbname'] ?? username };
+  }
+  // In MySQL and Redis, the roles name the database.
+  const database = kind === 'mongodb' ? parts?.database : '';
+  return { servers: readServers(parts?.hosts ?? `${host}`, port), database };
 }

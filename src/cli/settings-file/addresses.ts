@@ -1,8 +1,13 @@
 /** Addresses may contain passwords and tokens, so they are printed and compared in their own way. */
+import {
+  MASK,
+  readDsn,
+  readKeywords,
+  readUrl,
+  withoutPassword,
+} from '../../formats/connection-strings/index.ts';
 import { isAddressField } from '../../vault/index.ts';
 
-/** What the read of a database connection has in place of a password. */
-const MASK = '*****';
 /** A URL, MySQL's form, or PostgreSQL's keywords. */
 const ADDRESS = /^(?:[\w+.-]+:\/\/[^\s;]+|(?:\S*@)?tcp\(\S+|(?:\w+=\S* +)*host=.*)$/;
 
@@ -23,10 +28,9 @@ export function isMasked(field: string, shown: unknown): shown is string {
 /** Whether an address differs from the one that a read shows only in the masked password. */
 export function fitsMasked(field: string, wanted: unknown, shown: unknown): boolean {
   if (typeof wanted !== 'string' || !isMasked(field, shown)) return false;
-  const pattern = shown.split(MASK).map((part, at) => {
-    // Neither form can include another host or parameter.
-    const password = part.startsWith('@') ? '[^@]*|[^/?]*' : "'[^']*'|[^\\s&]*|[^\\s=]*";
-    return (at === 0 ? '' : `(?:${password})`) + part.replace(/\W/g, '\\$&');
-  });
-  return RegExp(`^${pattern.join('')}$`).test(wanted);
+  const readings = [readUrl, readKeywords, readDsn].flatMap((read) => read(wanted) ?? []);
+  return (
+    wanted === shown ||
+    readings.some((parts) => !parts.isAmbiguous && withoutPassword(parts) === shown)
+  );
 }

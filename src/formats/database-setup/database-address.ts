@@ -1,4 +1,17 @@
-import { areLocal } from './local-hosts.ts';
+import {
+  areLocal,
+  type ConnectionString,
+  endpointOf,
+  PLACEHOLDERS,
+  parameter,
+  percentDecoded,
+  postgresServers,
+  postgresSettings,
+  readServers,
+  readUrl,
+  type Server,
+  write,
+} from '../connection-strings/index.ts';
 import {
   mongoRoles,
   mysqlRoles,
@@ -22,103 +35,111 @@ export interface UnusableAddress {
 
 type Read = Omit<DatabaseAddress, 'username'> | UnusableAddress;
 
-const KINDS: Readonly<Record<string, (url: URL, others: string) => Read>> = {
-  'postgresql:': postgres,
-  'postgres:': postgres,
-  'mysql:': mysql,
-  'mariadb:': mysql,
-  'redis:': redis,
-  'rediss:': redis,
-  'valkey:': redis,
-  'mongodb:': mongodb,
-  'mongodb+srv:': mongodb,
-};
+type Kind = readonly [
+  read: (url: ConnectionString, servers: readonly Server[]) => Read,
+  port: number,
+];
+
+const KINDS = new Map<string, Kind>([
+  ['postgresql', [postgres, 5432]],
+  ['postgres', [postgres, 5432]],
+  ['mysql', [mysql, 3306]],
+  ['mariadb', [mysql, 3306]],
+  ['redis', [redis, 6379]],
+  ['rediss', [redis, 6379]],
+  ['valkey', [redis, 6379]],
+  ['mongodb', [mongodb, 27_017]],
+  ['mongodb+srv', [mongodb, 27_017]],
+]);
 
 /** Reads an address such as "postgresql://admin@db.example.com/shop". */
 export function parseDatabaseAddress(text: string): DatabaseAddress | UnusableAddress {
-  // A URL has one host, but the address of a MongoDB replica set lists several.
-  const [, first = text, others = '', rest = ''] =
-    /^(mongodb:\/\/[^/?#]*@[^/?#@,]+)(,[^/?#@]+)([/?].*)?$/.exec(text) ?? [];
-  const url = URL.canParse(first + rest) ? new URL(first + rest) : undefined;
-  const kind = url === undefined ? undefined : KINDS[url.protocol];
-  if (url === undefined || kind === undefined || url.hostname === '')
+  const url = readUrl(text);
+  const scheme = url?.scheme.toLowerCase() ?? '';
+  const [kind, port = 0] = KINDS.get(scheme) ?? [];
+  const servers = url && readServers(url.hosts, port);
+  if (url === undefined || kind === undefined || !servers?.every(({ host }) => host !== ''))
     return {
       problem:
         'use postgresql://ACCOUNT@HOST/DATABASE; mysql://, redis:// and mongodb:// are supported too',
     };
-  if (url.password !== '')
+  if (url.isAmbiguous) return { problem: 'it has an "@" behind its host: write it as %40' };
+  if (url.password || has(url, /^password$/))
     return { problem: 'it contains a password, which others could see: remove it' };
-  if (url.username === '')
+  if (!url.username)
     return { problem: 'it has no user name: use postgresql://ACCOUNT@HOST/DATABASE' };
-  const read = kind(url, others);
-  return 'problem' in read ? read : { username: decodeURIComponent(url.username), ...read };
+  const parameters = url.parameters.filter(({ value }) => value !== '');
+  const read = kind({ ...url, ...PLACEHOLDERS, scheme, parameters }, servers);
+  return 'problem' in read ? read : { username: percentDecoded(url.username), ...read };
 }
 
-function postgres(url: URL): Read {
-  if (!url.searchParams.has('sslmode'))
-    url.searchParams.set('sslmode', areLocal([url.hostname]) ? 'prefer' : 'verify-full');
+function postgres(url: ConnectionString): Read {
+  const sslmode = areLocal(postgresServers(postgresSettings(url))) ? 'prefer' : 'verify-full';
+  const complete = has(url, /^sslmode$/) ? url : adding(url, 'sslmode', sslmode);
   return {
     settings: {
       pluginName: 'postgresql-database-plugin',
-      connectionUrl: `postgresql://{{username}}:{{password}}@${url.host}${url.pathname}${url.search}`,
+      connectionUrl: write({ ...complete, scheme: 'postgresql' }),
     },
     roles: postgresRoles(),
   };
 }
 
-function mysql(url: URL): Read {
-  const database = decodeURIComponent(url.pathname.slice(1));
-  if (database === '')
+function mysql(url: ConnectionString, servers: readonly Server[]): Read {
+  if (!url.database)
     return {
       problem:
         "it has no database, and permissions on all databases would include the server's accounts: use mysql://ACCOUNT@HOST/DATABASE",
     };
-  if (!url.searchParams.has('tls') && !areLocal([url.hostname]))
-    url.searchParams.set('tls', 'true');
+  const complete = has(url, /^tls$/) || areLocal(servers) ? url : adding(url, 'tls', 'true');
+  const hosts = servers.map(endpointOf).join(',');
   return {
     settings: {
       pluginName: 'mysql-database-plugin',
-      connectionUrl: `{{username}}:{{password}}@tcp(${url.hostname}:${url.port || 3306})/${url.search}`,
+      connectionUrl: write({ ...complete, syntax: 'dsn', scheme: 'tcp', hosts, database: '' }),
     },
-    roles: mysqlRoles(database),
+    roles: mysqlRoles(percentDecoded(url.database)),
   };
 }
 
-function redis(url: URL): Read {
-  const [, database] = /^(?:\/(\d{1,5})?)?$/.exec(url.pathname) ?? [url.pathname, 'none'];
-  if (database === 'none')
+function redis(url: ConnectionString, servers: readonly Server[]): Read {
+  const { scheme, hosts, database = '', parameters } = url;
+  if (!/^\d{0,5}$/.test(database))
     return { problem: 'Redis databases are numbers: use redis://ACCOUNT@HOST/0' };
-  const isPlain = url.protocol !== 'rediss:' && url.searchParams.get('tls') === 'false';
+  const isPlain =
+    scheme !== 'rediss' && parameters.find(({ name }) => name === 'tls')?.value === 'false';
+  const [only] = servers.length === 1 ? servers : [];
   return {
     settings: {
       pluginName: 'redis-database-plugin',
-      host: url.hostname,
-      port: Number(url.port || 6379),
-      tls: url.protocol === 'rediss:' || !(isPlain || areLocal([url.hostname])),
+      host: only === undefined ? hosts : hosts.replace(/:\d+$/, ''),
+      port: only?.port ?? 6379,
+      tls: scheme === 'rediss' || !(isPlain || areLocal(servers)),
       insecureTls: isPlain,
     },
-    roles: redisRoles(Number(database ?? 0)),
+    roles: redisRoles(Number(database)),
   };
 }
 
-/** @param others the hosts after the first, each with a comma before it. */
-function mongodb(url: URL, others: string): Read {
-  const database = decodeURIComponent(url.pathname.slice(1));
+function mongodb(url: ConnectionString, servers: readonly Server[]): Read {
+  const database = percentDecoded(url.database ?? '');
   if (['', 'admin', 'config', 'local'].includes(database))
     return {
       problem:
         "it must name the application's database, not one of the server's own: use mongodb://ACCOUNT@HOST/DATABASE",
     };
-  const hosts = url.host + others;
-  const isNear = areLocal(hosts.split(',').map((one) => one.replace(/:\d+$/, '')));
-  const has = (pattern: RegExp) => [...url.searchParams.keys()].some((name) => pattern.test(name));
-  if (!isNear && !has(/^(?:tls|ssl)$/i)) url.searchParams.set('tls', 'true');
-  if (!has(/^authSource$/i)) url.searchParams.set('authSource', 'admin');
+  const secure = areLocal(servers) || has(url, /^(?:tls|ssl)$/i) ? url : adding(url, 'tls', 'true');
+  const complete = has(url, /^authSource$/i) ? secure : adding(secure, 'authSource', 'admin');
   return {
-    settings: {
-      pluginName: 'mongodb-database-plugin',
-      connectionUrl: `${url.protocol}//{{username}}:{{password}}@${hosts}${url.pathname}${url.search}`,
-    },
+    settings: { pluginName: 'mongodb-database-plugin', connectionUrl: write(complete) },
     roles: mongoRoles(database),
   };
+}
+
+function has({ parameters }: ConnectionString, pattern: RegExp): boolean {
+  return parameters.some(({ name }) => pattern.test(name));
+}
+
+function adding(url: ConnectionString, name: string, value: string): ConnectionString {
+  return { ...url, parameters: [...url.parameters, parameter(name, value)] };
 }

@@ -1,6 +1,7 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import type { Client } from 'ldapts';
+import { type LdapUrl } from '../../formats/connection-strings/index.ts';
 import {
   type Cancellation,
   deferred,
@@ -9,7 +10,7 @@ import {
   serverNameOf,
   systemClock,
 } from '../../lib/index.ts';
-import { type DirectorySettings, hostOf, urlsOf } from './directory-settings.ts';
+import { type DirectorySettings, directoriesOf } from './directory-settings.ts';
 import { resultCodeOf, resultCodes } from './result-codes.ts';
 
 const RESPONSE_MS_MAX = 10_000;
@@ -49,11 +50,11 @@ export async function connectDirectory(
   const [won, refused] = [deferred<void>(), deferred<void>()];
   const outcome: { winner?: Client; refusal?: unknown; failure?: unknown } = {};
   try {
-    for (const url of responsiveFirst(settings)) {
+    for (const directory of responsiveFirst(settings)) {
       if (outcome.winner !== undefined) break;
       signal.throwIfAborted();
-      const attempt = open(Client, settings, url);
-      serverOf.set(attempt.client, serverKey(settings, url));
+      const attempt = open(Client, settings, directory);
+      serverOf.set(attempt.client, serverKey(settings, directory));
       waiting.add(attempt);
       const end = attempt.opened.then(
         () => {
@@ -98,15 +99,15 @@ export function noteSilent(client: Client): void {
 }
 
 /** Includes other settings, so that a mount with wrong ones doesn't change the order for others. */
-function serverKey({ url: urls, binddn, starttls }: DirectorySettings, url: string): string {
+function serverKey({ url: urls, binddn, starttls }: DirectorySettings, { url }: LdapUrl): string {
   return JSON.stringify([url, urls, binddn, starttls]);
 }
 
-function responsiveFirst(settings: DirectorySettings): readonly string[] {
+function responsiveFirst(settings: DirectorySettings): readonly LdapUrl[] {
   const sinceMs = systemClock.monotonicMs() - SILENT_MS;
-  const failedAtMs = (url: string) =>
-    Math.max(silentAtMs.get(serverKey(settings, url)) ?? sinceMs, sinceMs);
-  return urlsOf(settings).toSorted((a, b) => failedAtMs(a) - failedAtMs(b));
+  const failedAtMs = (directory: LdapUrl) =>
+    Math.max(silentAtMs.get(serverKey(settings, directory)) ?? sinceMs, sinceMs);
+  return directoriesOf(settings).toSorted((a, b) => failedAtMs(a) - failedAtMs(b));
 }
 
 /** @returns whether one of the promises was resolved in time. */
@@ -120,9 +121,9 @@ async function untilAny(promises: readonly Promise<unknown>[], ms: number): Prom
   }
 }
 
-function open(Connection: typeof Client, settings: ReachedDirectory, url: string): Attempt {
+function open(Connection: typeof Client, settings: ReachedDirectory, directory: LdapUrl): Attempt {
   const { reach } = settings;
-  const host = hostOf(url);
+  const { url, host, isSecure } = directory;
   const tls = { ...tlsOptions(settings), host, servername: serverNameOf(host) };
   let socket: Socket | undefined;
   const client = new Connection({
@@ -131,7 +132,7 @@ function open(Connection: typeof Client, settings: ReachedDirectory, url: string
     connectTimeout: bounded(settings.connectionTimeoutMs),
     strictDN: false,
     // TLS options are only passed for ldaps://, because with any of them the library uses TLS from the first byte.
-    ...(url.startsWith('ldaps:') && {
+    ...(isSecure && {
       tlsOptions: tls,
       createSecureConnection: ((port: number, _: string, options: ConnectionOptions) =>
         (socket = connectTls({ ...options, port, ...reach.to(host) }))) as typeof connectTls,
@@ -144,7 +145,7 @@ function open(Connection: typeof Client, settings: ReachedDirectory, url: string
   });
   const begin = async () => {
     reach.to(host);
-    if (settings.starttls && url.startsWith('ldap:')) {
+    if (settings.starttls && !isSecure) {
       // The library has no timeout for this handshake.
       const timeoutMs = bounded(settings.connectionTimeoutMs);
       if (!(await untilAny([client.startTLS(tls)], timeoutMs)))
@@ -152,7 +153,7 @@ function open(Connection: typeof Client, settings: ReachedDirectory, url: string
     }
     // The library only connects with its first request.
     if (settings.binddn !== '') await client.bind(settings.binddn, settings.bindpass);
-    else if (urlsOf(settings).length > 1) await probe(client);
+    else if (directoriesOf(settings).length > 1) await probe(client);
   };
   return { client, opened: begin(), close: () => void socket?.destroy() };
 }

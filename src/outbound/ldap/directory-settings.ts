@@ -1,4 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { areLocal, type LdapUrl, readLdapUrls } from '../../formats/connection-strings/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 
 /** The address of a directory, how to connect to it, and the account to use. */
@@ -21,18 +22,18 @@ export interface DirectorySettings {
   readonly requestTimeoutMs: number;
 }
 
-export function urlsOf({ url }: Pick<DirectorySettings, 'url'>): readonly string[] {
-  return url.split(',').map((item) => item.trim());
+/** The valid URLs of a directory. No other one is ever used. */
+export function directoriesOf({ url }: Pick<DirectorySettings, 'url'>): readonly LdapUrl[] {
+  return readLdapUrls(url).filter((one) => one !== undefined);
 }
 
-/** The host in an LDAP URL, without the brackets of an IPv6 address. */
-export function hostOf(url: string): string {
-  return new URL(url.replace(/^ldaps?/, 'https')).hostname.replace(/^\[|\]$/g, '');
+export function urlsOf(settings: Pick<DirectorySettings, 'url'>): readonly string[] {
+  return directoriesOf(settings).map(({ url }) => url);
 }
 
 /** Whether a connection's settings expose passwords on the network. Only a lenient node uses such a directory. */
 export function isOpenToOthers(settings: DirectorySettings): boolean {
-  return settings.insecureTls || urlsOf(settings).some((url) => isOpen(url, settings));
+  return settings.insecureTls || isOpen(settings);
 }
 
 /** Warnings about insecure settings, which are accepted to ease the migration from an older server. */
@@ -41,15 +42,15 @@ export function warningsOfSettings(settings: DirectorySettings): readonly string
     ...(settings.insecureTls
       ? ['insecure_tls: the certificate is not checked, so an impostor could learn all passwords']
       : []),
-    ...(urlsOf(settings).some((url) => isOpen(url, settings))
+    ...(isOpen(settings)
       ? ['url: passwords are sent unencrypted; use ldaps://, or set starttls']
       : []),
   ];
 }
 
 /** Whether passwords would be sent unencrypted over the network (RFC 4513 5.1.3). */
-function isOpen(url: string, { starttls }: Pick<DirectorySettings, 'starttls'>): boolean {
-  return !starttls && /^ldap:\/\/(?!(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])(?::|\/|$))/.test(url);
+function isOpen(settings: DirectorySettings): boolean {
+  return !settings.starttls && !areLocal(directoriesOf(settings).filter((one) => !one.isSecure));
 }
 
 /**
@@ -62,12 +63,10 @@ export function checkSettings(settings: DirectorySettings, isLenient: boolean): 
     throw invalidRequest(
       'insecure_tls cannot be set: set the directory\'s CA certificate in "certificate"',
     );
-  for (const url of urlsOf(settings)) {
-    if (!/^ldaps?:\/\/(?:\[[^\]]+\]|[^/:]+)(?::\d+)?\/?$/.test(url))
-      throw invalidRequest('url must look like "ldaps://directory.example"');
-    if (isOpen(url, settings) && !isLenient)
-      throw invalidRequest('a remote directory requires TLS: use ldaps://, or set starttls');
-  }
+  if (readLdapUrls(settings.url).includes(undefined))
+    throw invalidRequest('url must look like "ldaps://directory.example"');
+  if (isOpen(settings) && !isLenient)
+    throw invalidRequest('a remote directory requires TLS: use ldaps://, or set starttls');
   if (!['tls10', 'tls11', 'tls12', 'tls13'].includes(settings.tlsMinVersion))
     throw invalidRequest("invalid 'tls_min_version': it must be tls12 or tls13");
   if (!['tls12', 'tls13'].includes(settings.tlsMaxVersion))
@@ -117,12 +116,11 @@ export type ServerSettings = Pick<
 
 /** The values that decide who can get the password. */
 export function serverTrustOf(settings: ServerSettings) {
-  const urls = urlsOf(settings);
-  const usesTls = (url: string) => settings.starttls || url.startsWith('ldaps:');
+  const urls = directoriesOf(settings);
+  const usesTls = ({ isSecure }: LdapUrl) => settings.starttls || isSecure;
   return {
-    // The two default ports count as one server, so that TLS can be switched on.
-    urls: urls.map((url) => url.toLowerCase().replace(/^ldaps?:\/\/|(?::389|:636)?\/?$/g, '')),
-    plainUrls: urls.filter((url) => !usesTls(url)),
+    urls: urls.map(({ server }) => server),
+    plainUrls: urls.filter((one) => !usesTls(one)).map(({ url }) => url),
     isEncrypted: urls.every(usesTls),
     isVerified: !settings.insecureTls,
     needsTls13: settings.tlsMinVersion === 'tls13',

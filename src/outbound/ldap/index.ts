@@ -7,8 +7,8 @@ export {
 export type { DirectorySettings } from './directory-settings.ts';
 export {
   checkSettings,
+  directoriesOf,
   directoryCredentials,
-  hostOf,
   isOpenToOthers,
   type ServerSettings,
   serverTrustOf,

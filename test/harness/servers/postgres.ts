@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import pg from 'pg';
 import { freePort } from '../free-port.ts';
 import { requirement } from '../requirements.ts';
@@ -24,7 +24,7 @@ type Login = { readonly username: string; readonly password: string };
 type Rows = readonly Record<string, unknown>[];
 
 export interface PostgresSession extends AsyncDisposable {
-  query(text: string): Promise<Rows>;
+  query(text: string, values?: readonly unknown[]): Promise<Rows>;
 }
 
 export interface Postgres extends AsyncDisposable {
@@ -47,11 +47,13 @@ export interface Postgres extends AsyncDisposable {
  * A real PostgreSQL server on loopback, which is deleted at the end of its scope.
  * @param method how it checks passwords.
  * @param identity its certificate. Clients may use TLS, but don't have to.
+ * @param rules lines of pg_hba.conf, which come before those that allow every login.
  */
 export async function startPostgres(
   settings: readonly string[] = [],
   method: 'scram-sha-256' | 'password' | 'trust' = 'scram-sha-256',
   identity?: TestIdentity,
+  rules: readonly string[] = [],
 ): Promise<Postgres> {
   const folder = new ServerFolder('postgres');
   const [username, password] = ['vaultroot', 'first-root-password'];
@@ -72,6 +74,8 @@ export async function startPostgres(
     '-E',
     'UTF8',
   ]);
+  const hba = folder.file('data/pg_hba.conf');
+  writeFileSync(hba, [...rules, readFileSync(hba, 'utf8')].join('\n'));
   const local = ['listen_addresses=127.0.0.1', 'fsync=off', 'max_connections=60'];
   if (files !== undefined)
     local.push('ssl=on', `ssl_cert_file=${files.certificate}`, `ssl_key_file=${files.privateKey}`);

@@ -6,16 +6,12 @@ import { VaultHttp } from '../../../src/client/vault-http/index.ts';
 import { deferred } from '../../../src/lib/index.ts';
 import { connectDirectory } from '../../../src/outbound/ldap/index.ts';
 import { anywhere } from '../../../src/outbound/reach/index.ts';
-import {
-  detailFields,
-  secretFields,
-} from '../../../src/plugins/engines/database/connection-fields.ts';
 import { redis } from '../../../src/plugins/engines/database/redis/redis.ts';
 import { openPeerClient } from '../../../src/raft/driver/transport/peer-client.ts';
-import { changedFields } from '../../../src/vault/index.ts';
 import { hasDirectory, startDirectory } from '../../harness/directory.ts';
 import { freePort } from '../../harness/free-port.ts';
 import { serverIdentity } from '../../harness/servers/own-server.ts';
+import { detailsOf } from '../../plugins/engines/database/details.ts';
 
 const TLS_HANDSHAKE = 0x16;
 const signal = new AbortController().signal;
@@ -76,11 +72,7 @@ describe.each([
 
   it('with Redis', async () => {
     const check = async (port: number) => {
-      const details = changedFields(
-        { ...detailFields, ...secretFields },
-        { host, port, tls: true },
-        undefined,
-      );
+      const details = detailsOf('', { host, port, tls: true });
       const login = { username: 'ana', password: 'secret' };
       await using database = await redis.open({ name: 'app', details, login, reach: anywhere });
       await database.check(signal);

@@ -2,16 +2,26 @@
  * Vaults show a password in `connection_url` as a mask, which the next vault would take for the password. So imports,
  * exports and their comparisons use the address with placeholders, and the login travels in its own fields.
  */
-import { unescape as percentDecoded } from 'node:querystring';
+import {
+  isLiteral,
+  MASK,
+  PLACEHOLDERS,
+  percentDecoded,
+  postgresSettings,
+  readDsn,
+  readPostgres,
+  readUrl,
+  valueIn,
+  withSecrets,
+  write,
+} from '../../../formats/connection-strings/index.ts';
 import type { Payload } from '../../../lib/index.ts';
 
 /** Strongroom's mask, and Vault's. Vault masks only the login of a URL. */
-const MASKS = ['*****', 'xxxxx'];
-const LOGIN = '{{username}}:{{password}}@';
+const MASKS = [MASK, 'xxxxx'];
 /** PostgreSQL's form "host=db user=app". */
 const KEYWORDS = /^(?:\s|%20)*\w+(?:\s|%20)*=/;
-const PASSWORD_KEYWORD = /\bpassword\s*=\s*(?:'((?:[^'\\]|\\.)*)'|((?:\\.|\S)*))/s;
-const QUOTED_PASSWORD = "password='{{password}}'";
+const QUOTED_PASSWORD = `'${PLACEHOLDERS.password}'`;
 
 /** An address with placeholders, and what they have replaced. */
 interface Template {
@@ -29,8 +39,8 @@ export function writableDetails(response: Payload): Payload {
   const hasKeywords = plugin.startsWith('postgresql-') && KEYWORDS.test(shown);
   // Vault returns keywords as if they were the path of a URL.
   const text = hasKeywords && !/\s/.test(shown) ? percentDecoded(shown) : shown;
-  const found = hasKeywords ? fromKeywords(text) : fromUrl(text.trim(), plugin);
-  if (!found?.password || /^\s*\{\{\s*password\s*\}\}\s*$/.test(found.password))
+  const found = templateOf(text, plugin);
+  if (found === undefined || (found.password !== MASK && !isLiteral(found.password, 'password')))
     return { ...details, connection_url: text };
   return {
     ...details,
@@ -52,32 +62,22 @@ export function escapedForVault(request: Payload): Payload {
   return isQuoted ? { ...request, password: password.replace(/['\\]/g, '\\$&') } : request;
 }
 
-function fromKeywords(text: string): Template {
-  const [, quoted, plain = ''] = PASSWORD_KEYWORD.exec(text) ?? [];
-  const password = (quoted ?? plain).replace(/\\(.)/gs, '$1');
-  return { address: text.replace(PASSWORD_KEYWORD, QUOTED_PASSWORD), password };
-}
-
-function fromUrl(text: string, plugin: string): Template | undefined {
-  if (plugin.startsWith('mysql-')) {
-    const [, username = '', password = '', rest = ''] =
-      /^([^:]*):(.*)@([^@]*\/[^/]*)$/s.exec(text) ?? [];
-    return { address: LOGIN + rest, username, password };
+function templateOf(text: string, plugin: string): Template | undefined {
+  if (!plugin.startsWith('postgresql-')) {
+    const parts = plugin.startsWith('mysql-') ? readDsn(text) : readUrl(text);
+    if (parts === undefined) return undefined;
+    return {
+      address: write({ ...parts, ...PLACEHOLDERS }),
+      username: valueIn(parts, parts.username),
+      password: valueIn(parts, parts.password),
+    };
   }
-  const [, scheme = '', user = '', mask = '', location = '', query = ''] =
-    /^([\w+]+:\/\/)(?:([^:/?]*)(?::([^/?]*))?@)?([^?]*)\??(.*)$/s.exec(text) ?? [];
+  const parts = readPostgres(text);
+  if (parts === undefined) return undefined;
+  const { user = '', password = '' } = postgresSettings(parts);
+  if (parts.syntax === 'keywords')
+    return { address: write(withSecrets(parts, () => QUOTED_PASSWORD)), password };
   // PostgreSQL also takes the login from parameters, for which Vault doesn't escape it correctly.
-  const pairs = query.split('&');
-  const moved = pairs.filter(
-    (pair) => plugin.startsWith('postgresql-') && /^(?:user|password)=/.test(pair),
-  );
-  const parameters = new URLSearchParams(moved.join('&'));
-  const password = MASKS.includes(mask) ? mask : parameters.get('password');
-  if (password === null) return undefined;
-  const others = pairs.filter((pair) => !moved.includes(pair)).join('&');
-  return {
-    address: `${scheme}${LOGIN}${location}${others && `?${others}`}`,
-    username: percentDecoded(user) || (parameters.get('user') ?? ''),
-    password,
-  };
+  const parameters = parts.parameters.filter(({ name }) => name !== 'user' && name !== 'password');
+  return { address: write({ ...parts, ...PLACEHOLDERS, parameters }), username: user, password };
 }

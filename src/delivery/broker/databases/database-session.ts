@@ -5,6 +5,7 @@ import {
   type BrokeredService,
   databaseAddress,
 } from '../../../formats/broker-rules/index.ts';
+import { areLocal } from '../../../formats/connection-strings/index.ts';
 import { invalidRequest, serverNameOf } from '../../../lib/index.ts';
 import { fieldOf } from '../insertion/credential-fields.ts';
 import type { OutsideServers } from '../proxy/outside-servers.ts';
@@ -104,5 +105,5 @@ export function requirePlaintextAllowed(target: DatabaseTarget): void {
 }
 
 function needsVerification({ service, host }: DatabaseTarget): boolean {
-  return service.caCert !== '' || !/^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(host);
+  return service.caCert !== '' || !areLocal([{ host }]);
 }

@@ -5,8 +5,8 @@ import {
   connectionTexts,
   connectionTimes,
   type DirectorySettings,
+  directoriesOf,
   directoryCredentials,
-  hostOf,
   type ReachedDirectory,
   serverTrustOf,
   urlsOf,
@@ -201,9 +201,9 @@ function withRotatedPassword(wanted: LdapConfig, before: LdapConfig | undefined)
 
 /** Warns about addresses that the node will not connect to, because nobody could log in. */
 function reachWarnings(config: ReachedLdap): readonly string[] {
-  return urlsOf(config).flatMap((url) => {
+  return directoriesOf(config).flatMap(({ url, host }) => {
     try {
-      config.reach.to(hostOf(url));
+      config.reach.to(host);
       return [];
     } catch {
       return [

@@ -1,34 +1,60 @@
+import {
+  type ConnectionString,
+  hasValidEscapes,
+  isLiteral,
+  valueIn,
+  withoutPassword,
+  write,
+} from '../../../formats/connection-strings/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import { IGNORED_PARAMETERS } from '../../../vault/index.ts';
 import type { Login } from '../../account-rotation/index.ts';
-
-/** Replaces the password in an address that is stored or shown. */
-export const MASK = '*****';
+import type { Details } from './connection-fields.ts';
+import type { ReadDetails } from './database-kind.ts';
 
 /**
- * Whether an address has the user name or password itself, and not a placeholder. The mask is one too, because tools
- * write back what they have read.
+ * Takes the login out of a written address.
+ * @param login what the address says, with its placeholders.
+ * @param ignored the driver's options that have no effect here.
+ * @throws StrongroomError `request.invalid` without the address, which may contain a password.
  */
-export function isLiteral(part: string, name: 'username' | 'password'): boolean {
-  return part !== '' && part !== MASK && part.replace(/\s/g, '') !== `{{${name}}}`;
-}
-
-/** Decodes a part of a connection URL. @throws StrongroomError `request.invalid` */
-export function decodeUrlPart(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
+export function readWritten(
+  details: Details,
+  parts: ConnectionString,
+  ignored: ReadonlySet<string> = new Set(),
+  { username, password } = loginIn(parts),
+): ReadDetails {
+  if (parts.isAmbiguous)
+    throw invalidRequest(
+      'connection_url has an "@" behind a "/" or "?", so its host is unclear: in the password and the database, write them as %40, %2F and %3F',
+    );
+  if (!escapedParts(parts, details).every(hasValidEscapes))
     throw invalidRequest('connection_url contains an unescaped "%": write it as %25');
-  }
+  const login = {
+    ...(isLiteral(username, 'username') && { username }),
+    ...(isLiteral(password, 'password') && { password }),
+  };
+  const names = new Set(parts.parameters.map(({ name }) => name));
+  const unused = [...names].filter((name) => ignored.has(name) || ignored.has(name.toLowerCase()));
+  const warnings = unused.length === 0 ? [] : [`${IGNORED_PARAMETERS}: ${unused.join(', ')}`];
+  if (login.password !== undefined)
+    warnings.push(
+      'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
+    );
+  const masked = withoutPassword(parts);
+  const connectionUrl = masked === write(parts) ? details.connectionUrl : masked;
+  return { details: { ...details, connectionUrl }, login, warnings };
 }
 
-/** Reads "USER:PASSWORD" of an address, without the parts that are placeholders. */
-export function loginOf(text: string): Partial<Login> {
-  const [, username = '', password = ''] = /^([^:]*)(?::(.*))?$/s.exec(text) ?? [];
-  return {
-    ...(isLiteral(username, 'username') ? { username: decodeUrlPart(username) } : {}),
-    ...(isLiteral(password, 'password') ? { password: decodeUrlPart(password) } : {}),
-  };
+function loginIn(parts: ConnectionString): Login {
+  return { username: valueIn(parts, parts.username), password: valueIn(parts, parts.password) };
+}
+
+function escapedParts(parts: ConnectionString, { disableEscaping }: Details): readonly string[] {
+  const { syntax, username = '', password = '', database = '', parameters } = parts;
+  if (syntax === 'keywords' || (disableEscaping && parts.scheme.startsWith('postgres'))) return [];
+  const login = syntax === 'url' ? [username, password] : [];
+  return [...login, database, ...parameters.map(({ value }) => value)];
 }
 
 /**
@@ -50,14 +76,4 @@ export async function firstWorking<Host, T>(
     }
   }
   throw failure;
-}
-
-/** Warns about the driver options in an address that the vault ignores. @param address without its password. */
-export function ignoredParameters(
-  address: string,
-  ignored: ReadonlySet<string>,
-): readonly string[] {
-  const names = new Set(address.match(/(?<=^|[?&\s])\w+(?=\s*=)/g));
-  const found = [...names].filter((name) => ignored.has(name) || ignored.has(name.toLowerCase()));
-  return found.length === 0 ? [] : [`${IGNORED_PARAMETERS}: ${found.join(', ')}`];
 }

@@ -56,9 +56,15 @@ export const secretFields = {
 
 export type Details = MessageOf<typeof detailFields> &
   MessageOf<typeof secretFields> & {
+    /** The address as it was written, if `connectionUrl` spells it out. */
+    readonly writtenUrl?: string;
     /** For an external plug-in: its version, and all its settings but the login, by their names in Vault's API. */
     readonly external?: { readonly version: string; readonly settings: Payload };
   };
+
+export function writtenUrlOf({ writtenUrl, connectionUrl }: Details): string {
+  return writtenUrl ?? connectionUrl;
+}
 
 /** The name of a detail in Vault's API. */
 export function settingName(field: string): string {

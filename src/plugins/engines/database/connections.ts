@@ -14,7 +14,14 @@ import {
 import type { RotationPlan } from '../../account-rotation/index.ts';
 import { mountField, recordNames } from '../common-fields.ts';
 import { planFieldsOf } from '../own-key.ts';
-import { type Details, detailFields, NO_IDLE, settingName } from './connection-fields.ts';
+import {
+  type Details,
+  detailFields,
+  NO_IDLE,
+  settingName,
+  writtenUrlOf,
+} from './connection-fields.ts';
+import type { DatabaseKind } from './database-kind.ts';
 import { connectionField } from './names.ts';
 import { kinds, roots } from './records.ts';
 
@@ -83,13 +90,19 @@ export const connections = new NamedRecords<Connection>({
 });
 
 /** The connection as the API returns it, without the login's password. */
-export function describeConnection(connection: Connection, c: ReadContext): object {
+export function describeConnection(
+  kind: DatabaseKind,
+  connection: Connection,
+  c: ReadContext,
+): object {
   const { details, plugin, rotation, ...rest } = connection;
   const root = roots.read(c, connection.id);
+  const username = root?.login.username ?? '';
+  const connectionUrl = kind.urlToShow?.(details, username) ?? writtenUrlOf(details);
   return {
     ...rest,
     pluginName: plugin,
-    connectionDetails: JSON.stringify(describeDetails(details, root?.login.username ?? '')),
+    connectionDetails: JSON.stringify(describeDetails({ ...details, connectionUrl }, username)),
     ...planFieldsOf(rotation),
     lastRotationAtMs: root?.rotatedAtMs ?? 0,
   };

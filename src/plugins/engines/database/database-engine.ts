@@ -108,7 +108,8 @@ export function databaseEngine({
     operations: [
       putConnection(databases),
       ...connections.others({
-        describe: describeConnection,
+        describe: (connection, c) =>
+          describeConnection(databases.kindOf(connection.plugin), connection, c),
         delete:
           'Deletes a connection; its existing credentials are revoked when their leases expire',
         dropped: async (c, name, connection) => {

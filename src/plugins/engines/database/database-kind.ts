@@ -29,6 +29,16 @@ export interface DatabaseKind {
    * @throws StrongroomError `request.invalid`
    */
   read(details: Details): ReadDetails;
+  /**
+   * Spells out a written address, if the previous release would read it differently. All methods below get the result.
+   * @param previous the details that the write replaces.
+   * @throws StrongroomError `request.invalid`
+   */
+  urlToStore?(details: Details, username: string, previous?: Details): string;
+  /** The address for reads and exports, if the written one may mean something else in a new connection. */
+  urlToShow?(details: Details, username: string): string;
+  /** Names a protection that the address requests, but that cannot be provided. */
+  unsupported?(details: Details): string | undefined;
   /** Returns the addresses of the database's servers as "host:port", to recognize connections to the same server. */
   endpoints(details: Details): readonly string[];
   /** The connection settings that a client needs besides the endpoints. */
@@ -55,8 +65,6 @@ export interface ReadDetails {
   readonly login: Partial<Login>;
   /** Warnings about the configuration. */
   readonly warnings: readonly string[];
-  /** Names a protection that the address requests, but that cannot be provided. */
-  readonly unsupported?: string;
 }
 
 export interface DatabaseSettings {

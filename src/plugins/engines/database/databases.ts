@@ -85,7 +85,7 @@ export class Databases {
     const reach = this.#reachOf(at.mount.egress, connection);
     const version = `${connection.version} ${loginVersion(root)} ${reach.id}`;
     const open = async () => {
-      const { unsupported } = kind.read(connection.details);
+      const unsupported = kind.unsupported?.(connection.details);
       if (unsupported !== undefined)
         throw new StrongroomError(
           'account.server-unreachable',

@@ -25,9 +25,15 @@ import {
 } from '../../account-rotation/index.ts';
 import { planFieldsOf } from '../own-key.ts';
 import { connectionCredentials, heldBy } from './connection-credentials.ts';
-import { type Details, detailFields, secretFields, settingName } from './connection-fields.ts';
+import {
+  type Details,
+  detailFields,
+  secretFields,
+  settingName,
+  writtenUrlOf,
+} from './connection-fields.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
-import type { DatabaseKind } from './database-kind.ts';
+import type { DatabaseKind, ReadDetails } from './database-kind.ts';
 import type { Databases } from './databases.ts';
 import { changedSettings } from './external-kind.ts';
 import { kinds, lastServers, roots } from './records.ts';
@@ -131,15 +137,23 @@ async function put(
   if (wanted.pluginName === '') throw invalidRequest('empty plugin name');
   const kind = databases.kindOf(wanted.pluginName);
   const external = await externalDetails(databases, c, wanted, request, before);
-  const read = readDetails(kind, {
-    ...changedDetails(kind, wanted.pluginName, request, before),
+  const previous = before?.plugin === wanted.pluginName ? before.details : undefined;
+  const read = kind.read({
+    ...changedDetails(kind, wanted.pluginName, request, previous),
     ...external,
   });
   if (external === undefined) checkTemplate(c, kind, read.details.usernameTemplate);
-  const target = { plugin: wanted.pluginName, details: read.details };
+  const requestedLogin = loginOf(
+    request,
+    request.connectionUrl ? read.login : {},
+    known.root?.login,
+  );
+  // A connection without a user name has never worked, so nothing depends on what its address meant.
+  const inUse = known.root?.login.username === '' ? undefined : previous;
+  const toStore = detailsToStore(kind, read.details, requestedLogin.username, inUse);
+  const target = { plugin: wanted.pluginName, details: toStore };
   const addresses = databases.addressesOf(target);
   if (request.connectionUrl || request.host) mount.egress.admit(addresses);
-  const requestedLogin = loginOf(request, read.login, known.root?.login);
   const isLeftOut = before === undefined && requestedLogin.password === '';
   const wantedLogin = isLeftOut
     ? await withKnownPassword(databases, c, target, requestedLogin, request)
@@ -153,7 +167,7 @@ async function put(
     isLocal: () => addresses.some(namesOwnMachine),
     request,
     before: before && { ...before, ...before.details, username: known.root?.login.username },
-    after: { ...target, ...read.details, username: wantedLogin.username },
+    after: { ...target, ...toStore, username: wantedLogin.username },
   });
   const check = (one: Login) => {
     c.admitCredentials(heldBy(databases, target, { login: one }, request));
@@ -192,14 +206,53 @@ async function put(
   });
   databases.drop(mount, connection);
   const unfilled = placeholderWarnings('root_rotation_statements', wanted.rootRotationStatements);
-  return [...read.warnings, ...warnings, ...policyWarnings, ...unfilled];
+  return [
+    ...addressWarnings(kind, read, toStore, login),
+    ...warnings,
+    ...policyWarnings,
+    ...unfilled,
+  ];
 }
 
-/** @throws StrongroomError `request.invalid` if the address requests an unsupported protection. */
-function readDetails(kind: DatabaseKind, wanted: Details) {
-  const { unsupported, ...read } = kind.read(wanted);
+/**
+ * An address that is written again keeps its meaning.
+ * @throws StrongroomError `request.invalid`
+ */
+function detailsToStore(
+  kind: DatabaseKind,
+  wanted: Details,
+  username: string,
+  previous?: Details,
+): Details {
+  const writtenUrl = wanted.connectionUrl;
+  const isUnchanged =
+    previous?.disableEscaping === wanted.disableEscaping && writtenUrlOf(previous) === writtenUrl;
+  const connectionUrl = isUnchanged
+    ? previous.connectionUrl
+    : (kind.urlToStore?.(wanted, username, previous) ?? writtenUrl);
+  const stored = connectionUrl === writtenUrl ? wanted : { ...wanted, connectionUrl, writtenUrl };
+  const unsupported = kind.unsupported?.(stored);
   if (unsupported !== undefined) throw invalidRequest(unsupported);
-  return read;
+  return stored;
+}
+
+function addressWarnings(
+  kind: DatabaseKind,
+  read: ReadDetails,
+  stored: Details,
+  { username }: Login,
+): readonly string[] {
+  const warnings = [...read.warnings];
+  if ((read.login.username ?? username) !== username)
+    warnings.push(
+      'The user in connection_url has no effect, because username is set: write {{username}} there',
+    );
+  const shown = kind.urlToShow?.(stored, username) ?? writtenUrlOf(stored);
+  if (shown !== writtenUrlOf(stored))
+    warnings.push(
+      'connection_url keeps its earlier meaning, such as its database: write it as a read shows it',
+    );
+  return warnings;
 }
 
 /**
@@ -242,12 +295,13 @@ function changedDetails(
   kind: DatabaseKind,
   plugin: string,
   request: ConnectionRequest,
-  before: Connection | undefined,
+  previous: Details | undefined,
 ): Details {
   for (const field of Object.keys(details) as (keyof typeof details)[])
     if (Boolean(request[field]) && !kind.takes.includes(field))
       throw invalidRequest(`${plugin} does not support ${settingName(field)}`);
-  return changedFields(details, request, before?.plugin === plugin ? before.details : undefined);
+  const written = previous && { ...previous, connectionUrl: writtenUrlOf(previous) };
+  return changedFields(details, request, written);
 }
 
 /** The details that only the connections of external plug-ins have. @throws StrongroomError `request.invalid` */

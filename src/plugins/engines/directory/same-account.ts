@@ -1,6 +1,6 @@
 import { dnKey } from '../../../formats/ldap-names/index.ts';
 import { equalBytes, invalidRequest } from '../../../lib/index.ts';
-import { urlsOf } from '../../../outbound/ldap/index.ts';
+import { directoriesOf } from '../../../outbound/ldap/index.ts';
 import { isRestoredCopy, type MountRef, mountsOf, type StorageView } from '../../../vault/index.ts';
 import { type DirectoryConfig, directoryConfig } from './config/config.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
@@ -72,14 +72,6 @@ export async function requireAccountsFree(storage: StorageView, mount: MountRef)
 
 /** Whether two configurations lead to the same directory, judged only by their addresses. */
 export function isSameServer(one: Pick<DirectoryConfig, 'url'>, other: typeof one): boolean {
-  const servers = serversOf(one);
-  return serversOf(other).some((server) => servers.includes(server));
-}
-
-/** Returns a configuration's servers for comparison. The default ports with and without TLS count as one. */
-function serversOf(config: Pick<DirectoryConfig, 'url'>): readonly string[] {
-  return urlsOf(config).map((url) => {
-    const { hostname, port } = new URL(url);
-    return `${hostname.toLowerCase()}:${['389', '636'].includes(port) ? '' : port}`;
-  });
+  const servers = directoriesOf(one).map(({ server }) => server);
+  return directoriesOf(other).some(({ server }) => servers.includes(server));
 }

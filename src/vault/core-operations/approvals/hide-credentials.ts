@@ -1,7 +1,14 @@
+import {
+  type ConnectionString,
+  readDsn,
+  readKeywords,
+  readUrl,
+  withSecrets,
+  write,
+} from '../../../formats/connection-strings/index.ts';
+
 /** Matches a placeholder that the vault fills in itself, such as `{{password}}`. */
 const PLACEHOLDER = /^\{\{\s*\w+\s*\}\}$/;
-/** `scheme://user:password@rest`, or the same without a scheme as MySQL has it. */
-const WITH_USER = /^((?:[\w+.:-]+:\/\/)?)([^\s:@/?#\\=]*:)?([^\s@/?#\\]*)(@[^@]*)$/;
 const SECRET_NAME = /pass|pwd|secret|token|key|sig|auth|credential/i;
 
 /**
@@ -12,15 +19,20 @@ const SECRET_NAME = /pass|pwd|secret|token|key|sig|auth|credential/i;
 export function hideCredentials(address: string, digestOf: (text: string) => string): string {
   const hidden = (text: string) => (text === '' || PLACEHOLDER.test(text) ? text : digestOf(text));
   if (/['"\\]/.test(address)) return digestOf(address);
-  // PostgreSQL also takes `host=db password=...`, where "&" separates nothing.
-  const isKeywords = /^\s*\w+\s*=/.test(address);
-  const parameter = isKeywords ? /((?:^|\s)\w+\s*=\s*)(\S*)/g : /([?&][^=?&#]*=)([^&]*)/g;
-  const withoutSecrets = (text: string) =>
-    text.replace(parameter, (all, name: string, value: string) =>
-      SECRET_NAME.test(name) ? name + hidden(value) : all,
-    );
-  if (isKeywords || !address.includes('@')) return withoutSecrets(address);
-  const [, scheme, user = '', password = '', rest = ''] = WITH_USER.exec(address) ?? [];
-  if (scheme === undefined) return digestOf(address);
-  return scheme + user + hidden(password) + withoutSecrets(rest);
+  const parts = readKeywords(address) ?? readUrl(address) ?? readDsn(address);
+  if (parts === undefined) return /[@=]/.test(address) ? digestOf(address) : address;
+  if (parts.syntax !== 'keywords' && mayBeMisread(parts)) return digestOf(address);
+  // A user name without a password may be a token.
+  const { username, password } = parts;
+  const safe = withSecrets(parts, hidden, (name) => SECRET_NAME.test(name));
+  return write(password === undefined ? { ...safe, username: username && hidden(username) } : safe);
+}
+
+function mayBeMisread(parts: ConnectionString): boolean {
+  const { username = '', password = '', hosts, database = '', parameters } = parts;
+  return (
+    /[\s@/?#]/.test(username + password) ||
+    /[@&]/.test(hosts + database) ||
+    parameters.some(({ head, value }) => /[@?]/.test(head + value))
+  );
 }

@@ -10,7 +10,7 @@ it('a connection is opened again for each password, even if their rotations have
   const kind: typeof postgresql = {
     ...postgresql,
     endpoints: () => [],
-    read: () => ({}) as never,
+    unsupported: () => undefined,
     open({ login }) {
       opened.push(login.password);
       return Promise.resolve({ [Symbol.asyncDispose]: () => Promise.resolve() } as never);

@@ -1,25 +1,24 @@
-import { areLocal } from '../../../../formats/database-setup/index.ts';
+import {
+  areLocal,
+  type ConnectionString,
+  type Parameter,
+  percentDecoded,
+  readServers,
+  readUrl,
+  type Server,
+} from '../../../../formats/connection-strings/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
-import type { Login } from '../../../account-rotation/index.ts';
-import { decodeUrlPart, loginOf, MASK } from '../addresses.ts';
 import type { Details } from '../connection-fields.ts';
-
-export interface MongoHost {
-  readonly host: string;
-  readonly port: number;
-}
 
 /** The parsed `connection_url`. */
 export interface MongoAddress {
   /** Whether the only host is a name whose SRV records list the servers. */
   readonly isSrv: boolean;
-  readonly hosts: readonly MongoHost[];
+  readonly hosts: readonly Server[];
   /** The database in the path; "" for none. */
   readonly database: string;
   /** The options for the driver, by their names in lower case. */
   readonly options: Readonly<Record<string, string>>;
-  /** The login, if the address contains one instead of "{{username}}" and "{{password}}". */
-  readonly login: Partial<Login>;
 }
 
 const PORT = 27_017;
@@ -53,40 +52,34 @@ export const IGNORED = new Set(
     /\s+/,
   ),
 );
-const FORM = /^mongodb(\+srv)?:\/\/(?:([^/?]*)@)?([^/?#@]+)(?:\/([^/?#@]*))?(?:\?([^#]*))?$/;
 
 /** @throws StrongroomError `request.invalid` without the address, which may contain a password. */
 export function readAddress(text: string): MongoAddress {
-  if (text.trim() === '') throw invalidRequest('connection_url cannot be empty');
-  const [, srv, login = '', list = '', database = '', query = ''] =
-    FORM.exec(text.trim()) ?? refuse();
+  const { scheme, hosts: list, database = '', parameters } = partsOf(text);
+  const isSrv = scheme === 'mongodb+srv';
   const hosts = list.split(',').map(hostOf);
   if (hosts.length > HOSTS_MAX)
     throw invalidRequest(`connection_url may list at most ${HOSTS_MAX} servers`);
-  if (srv !== undefined && /[,:]/.test(list))
+  if (isSrv && /[,:]/.test(list))
     throw invalidRequest('connection_url with mongodb+srv:// must have one name, and no port');
-  return {
-    isSrv: srv !== undefined,
-    hosts,
-    database: decodeUrlPart(database),
-    options: optionsIn(query),
-    login: loginOf(login),
-  };
+  return { isSrv, hosts, database: percentDecoded(database), options: optionsIn(parameters) };
 }
 
-/** The address without its password. */
-export function withoutPassword(text: string): string {
-  if (readAddress(text).login.password === undefined) return text;
-  return text.trim().replace(/^([^/]+\/\/[^:]*:)[^/?]*@/, `$1${MASK}@`);
-}
-
-export function endpointOf({ host, port }: MongoHost): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+/** MongoDB's drivers require escapes for all delimiters. @throws StrongroomError `request.invalid` */
+export function partsOf(text: string): ConnectionString {
+  if (text.trim() === '') throw invalidRequest('connection_url cannot be empty');
+  const parts = readUrl(text) ?? refuse();
+  const { scheme, username = '', database = '', parameters } = parts;
+  const hasDelimiters =
+    /[/?]/.test(username) ||
+    /[/#@]/.test(database) ||
+    parameters.some(({ value }) => value.includes('#'));
+  return /^mongodb(?:\+srv)?$/.test(scheme) && !hasDelimiters ? parts : refuse();
 }
 
 /** Whether TLS is on only because a server is remote. The commands that manage users contain their passwords. */
 export function isTlsImplied({ isSrv, hosts, options }: MongoAddress): boolean {
-  return options['tls'] === undefined && (isSrv || !areLocal(hosts.map(({ host }) => host)));
+  return options['tls'] === undefined && (isSrv || !areLocal(hosts));
 }
 
 /** The TLS mode, in the words of PostgreSQL's `sslmode`. Certificates in the settings enable TLS, as in Vault. */
@@ -98,25 +91,25 @@ export function tlsOf({ tlsCa, tlsCertificateKey }: Details, address: MongoAddre
   return isOn('tlsallowinvalidhostnames') ? 'verify-ca' : 'verify-full';
 }
 
-export function hostOf(text: string): MongoHost {
-  const [, host = '', port = ''] = /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d+))?$/i.exec(text) ?? refuse();
-  const number = Number(port || PORT);
+export function hostOf(text: string): Server {
+  const [server, ...others] = readServers(text, PORT) ?? [];
   // The driver takes a name that ends with ".sock" for a socket on the node's own machine.
-  if (number < 1 || number > 65_535 || /\.sock$/i.test(host)) refuse();
-  return { host: host.replace(/^\[|\]$/g, '').toLowerCase(), port: number };
+  const isHost = /^(?:\[[\da-f:.]+\]|[\w.-]+(?<!\.sock))(?::|$)/i.test(text) && !/\s/.test(text);
+  if (server === undefined || others.length > 0 || !isHost) return refuse();
+  return { host: server.host.toLowerCase(), port: server.port };
 }
 
-export function optionsIn(query: string): Readonly<Record<string, string>> {
+export function optionsIn(parameters: readonly Parameter[]): Readonly<Record<string, string>> {
   const options: Record<string, string> = {};
-  for (const pair of query.split('&').filter((parameter) => parameter !== '')) {
-    const [, written = '', value = ''] = /^(\w{1,64})=(.*)$/s.exec(pair) ?? refuse();
+  for (const { name: written, head, value } of parameters.filter((one) => one.head !== '')) {
+    if (!/^\w{1,64}=$/.test(head)) refuse();
     const name = written.toLowerCase().replace(/^ssl$/, 'tls');
     if (IGNORED.has(name)) continue;
     if (!Object.hasOwn(OPTIONS, name))
       throw invalidRequest(
         `connection_url does not support the option ${written}; certificates are set with tls_ca and tls_certificate_key`,
       );
-    options[name] = decodeUrlPart(value);
+    options[name] = percentDecoded(value);
     if (OPTIONS[name]?.test(options[name]) !== true)
       throw invalidRequest(
         name === 'authmechanism'

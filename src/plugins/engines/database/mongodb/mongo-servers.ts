@@ -1,9 +1,10 @@
 import type { LookupFunction } from 'node:net';
 import type { Document, MongoClient, MongoClientOptions } from 'mongodb';
+import { endpointOf, type Server } from '../../../../formats/connection-strings/index.ts';
 import { deferred, sleep, systemClock } from '../../../../lib/index.ts';
 import { type Login, serverUnreachable } from '../../../account-rotation/index.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
-import { endpointOf, hostOf, type MongoAddress, type MongoHost, tlsOf } from './address.ts';
+import { hostOf, type MongoAddress, tlsOf } from './address.ts';
 import { codeOf } from './failures.ts';
 import { listedInDns } from './seed-list.ts';
 
@@ -67,7 +68,7 @@ export class MongoServers implements AsyncDisposable {
     const over = AbortSignal.any([signal, found.signal]);
     const deadlineMs = systemClock.monotonicMs() + CONNECT_MS;
     /** @returns the primary that the server names. */
-    const greet = async (server: MongoHost): Promise<unknown> => {
+    const greet = async (server: Server): Promise<unknown> => {
       const client = await this.#client(endpointOf(server), reach.to(server.host).lookup);
       const hello = await client.db('admin').command({ isMaster: 1 }, { signal });
       if (hello['ismaster'] !== true) return hello['primary'];
@@ -75,7 +76,7 @@ export class MongoServers implements AsyncDisposable {
       return primary.resolve(client);
     };
     // During an election a server names no primary, or one that is gone, so it is asked again in the meantime.
-    const watch = async (seed: MongoHost) => {
+    const watch = async (seed: Server) => {
       const following = new Map<string, Promise<unknown>>();
       do {
         const named = await greet(seed);

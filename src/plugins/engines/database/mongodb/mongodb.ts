@@ -1,13 +1,7 @@
-import { ignoredParameters } from '../addresses.ts';
+import { endpointOf } from '../../../../formats/connection-strings/index.ts';
+import { readWritten } from '../addresses.ts';
 import type { DatabaseKind } from '../database-kind.ts';
-import {
-  endpointOf,
-  IGNORED,
-  isTlsImplied,
-  readAddress,
-  tlsOf,
-  withoutPassword,
-} from './address.ts';
+import { IGNORED, isTlsImplied, partsOf, readAddress, tlsOf } from './address.ts';
 import { writeConcernOf } from './documents.ts';
 
 /** The database kind for MongoDB, from release 4.2. */
@@ -28,18 +22,9 @@ export const mongodb: DatabaseKind = {
     lengthMax: 100,
   },
   read(details) {
-    const address = readAddress(details.connectionUrl);
-    writeConcernOf(details.writeConcern, address);
-    const warnings = [...ignoredParameters(withoutPassword(details.connectionUrl), IGNORED)];
-    if (address.login.password !== undefined)
-      warnings.push(
-        'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
-      );
-    return {
-      details: { ...details, connectionUrl: withoutPassword(details.connectionUrl) },
-      login: address.login,
-      warnings,
-    };
+    const read = readWritten(details, partsOf(details.connectionUrl), IGNORED);
+    writeConcernOf(details.writeConcern, readAddress(details.connectionUrl));
+    return read;
   },
   plaintextOption: ({ connectionUrl, tlsCa, tlsCertificateKey }) =>
     tlsCa + tlsCertificateKey === '' && isTlsImplied(readAddress(connectionUrl))

@@ -1,4 +1,5 @@
 import dns from 'node:dns/promises';
+import { readQuery } from '../../../../formats/connection-strings/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import { HOSTS_MAX, hostOf, type MongoAddress, optionsIn } from './address.ts';
 
@@ -17,7 +18,7 @@ export async function listedInDns(address: MongoAddress): Promise<MongoAddress> 
   const domain = labels.slice(labels.length < 3 ? 0 : 1).join('.');
   if (hosts.length === 0 || !hosts.every(({ host }) => host.endsWith(`.${domain}`)))
     throw invalidRequest(`The SRV records of connection_url must name servers in ${domain}`);
-  const named = Object.entries(optionsIn(texts[0]?.join('') ?? ''));
+  const named = Object.entries(optionsIn(readQuery(texts[0]?.join('') ?? '')));
   const defaults = Object.fromEntries(named.filter(([option]) => OF_TXT.has(option)));
   return { ...address, isSrv: false, hosts, options: { ...defaults, ...address.options } };
 }

@@ -1,12 +1,17 @@
-import { areLocal } from '../../../../formats/database-setup/index.ts';
+import {
+  areLocal,
+  type ConnectionString,
+  parameter,
+  percentDecoded,
+  readDsn,
+  readServers,
+  type Server,
+  write,
+} from '../../../../formats/connection-strings/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
-import type { Login } from '../../../account-rotation/index.ts';
-import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
 
 /** The location of a MySQL or MariaDB server: a network address, or a socket on the node's own machine. */
-export type MysqlHost =
-  | { readonly host: string; readonly port: number }
-  | { readonly socketPath: string };
+export type MysqlHost = Server | { readonly socketPath: string };
 
 /** The parsed `connection_url`. */
 export interface MysqlAddress {
@@ -19,8 +24,6 @@ export interface MysqlAddress {
   readonly isTlsImplied: boolean;
   /** Variables of each session, with their values in SQL. */
   readonly session: Readonly<Record<string, string>>;
-  /** The login, if the address contains one instead of "{{username}}" and "{{password}}". */
-  readonly login: Partial<Login>;
 }
 
 /** `preferred`: encrypted if the server supports it, without checking its certificate. */
@@ -35,7 +38,6 @@ export const IGNORED = new Set(
   maxAllowedPacket multiStatements parseTime readTimeout rejectReadOnly serverPubKey timeTruncate timeout
   writeTimeout`.split(/\s+/),
 );
-const EXAMPLE = 'connection_url must look like "{{username}}:{{password}}@tcp(db.example:3306)/"';
 
 /**
  * Parses addresses for Go's driver: `user:password@tcp(host:3306)/database?tls=true`.
@@ -43,15 +45,10 @@ const EXAMPLE = 'connection_url must look like "{{username}}:{{password}}@tcp(db
  * @throws StrongroomError `request.invalid` without the address, which may contain a password.
  */
 export function readAddress(text: string, isTlsSet = false): MysqlAddress {
-  if (text.trim() === '') throw invalidRequest('connection_url cannot be empty');
-  const { before, database, query } = partsOf(text.trim());
-  const at = before.lastIndexOf('@');
-  const [, protocol = 'tcp', inside = ''] =
-    /^(?:([\w+]+)(?:\(([^()]*)\))?)?$/.exec(before.slice(at + 1)) ?? refuse();
-  const hosts = protocol === 'unix' ? [{ socketPath: inside }] : inside.split(',').map(hostOf);
-  const { tls: chosen, ...session } = settingsIn(query);
-  const isTlsImplied =
-    chosen === undefined && !areLocal(hosts.map((one) => ('host' in one ? one.host : '/')));
+  const parts = partsOf(text);
+  const hosts = parts.scheme === 'unix' ? [{ socketPath: parts.hosts }] : serversOf(parts);
+  const { tls: chosen, ...session } = settingsIn(parts);
+  const isTlsImplied = chosen === undefined && !areLocal(hosts.filter((one) => 'host' in one));
   const tls = chosen ?? (isTlsImplied ? 'true' : 'preferred');
   if (!TLS_MODES.includes(tls) && !isTlsSet)
     throw invalidRequest(
@@ -59,59 +56,45 @@ export function readAddress(text: string, isTlsSet = false): MysqlAddress {
     );
   return {
     hosts,
-    database: decodeUrlPart(database),
+    database: percentDecoded(parts.database ?? ''),
     tls: (TLS_MODES.includes(tls) ? tls : 'true') as TlsMode,
     isTlsImplied,
     session,
-    login: at < 0 ? {} : loginOf(before.slice(0, at)),
   };
 }
 
-/** The address without its password. */
-export function withoutPassword(text: string): string {
-  const { before } = partsOf(text.trim());
-  const end = before.lastIndexOf('@');
-  const colon = before.slice(0, Math.max(end, 0)).indexOf(':');
-  if (colon < 0 || !isLiteral(before.slice(colon + 1, end), 'password')) return text;
-  return `${before.slice(0, colon)}:${MASK}${text.trim().slice(end)}`;
+/** @throws StrongroomError `request.invalid` */
+export function partsOf(text: string): ConnectionString {
+  if (text.trim() === '') throw invalidRequest('connection_url cannot be empty');
+  return readDsn(text) ?? refuse();
 }
 
-/** Splits a MySQL address. The last "/" begins the database's name, because the password may contain others. */
-function partsOf(text: string) {
-  const slash = text.lastIndexOf('/');
-  if (slash < 0 || /^\w+:\/\//.test(text)) return refuse();
-  const [database = '', ...query] = text.slice(slash + 1).split('?');
-  return { before: text.slice(0, slash), database, query: query.join('?') };
+/** Replaces the other spellings of `tls` that Go's driver knows. An empty one chooses no mode. */
+export function withPlainTls(text: string): string {
+  const parts = partsOf(text);
+  const chosen = parts.parameters.findLast(({ name }) => name === 'tls')?.value;
+  if (chosen === undefined || TLS_MODES.includes(chosen)) return text;
+  const mode = chosen.toLowerCase().replace(/^0$/, 'false').replace(/^1$/, 'true');
+  const others = parts.parameters.filter(({ name }) => name !== 'tls');
+  return write({
+    ...parts,
+    parameters: mode === '' ? others : [...others, parameter('tls', mode)],
+  });
 }
 
-function hostOf(text: string): MysqlHost {
-  const [, host = '', port = ''] =
-    /^\s*(\[[^\]]*\]|[^:[\]\s]*)(?::(\d+))?\s*$/.exec(text) ?? refuse();
-  const number = Number(port || PORT);
-  if (number < 1 || number > 65_535)
-    throw invalidRequest('connection_url has a port that is not a number from 1 to 65535');
-  return { host: host.replace(/^\[|\]$/g, '') || '127.0.0.1', port: number };
+function serversOf({ hosts }: ConnectionString): readonly Server[] {
+  const servers = readServers(hosts, PORT) ?? refuse();
+  return servers.map(({ host, port }) => ({ host: host || '127.0.0.1', port }));
 }
 
-function loginOf(text: string): Partial<Login> {
-  const colon = text.indexOf(':');
-  const username = colon < 0 ? text : text.slice(0, colon);
-  const password = colon < 0 ? '' : text.slice(colon + 1);
-  return {
-    ...(isLiteral(username, 'username') ? { username } : {}),
-    ...(isLiteral(password, 'password') ? { password } : {}),
-  };
-}
-
-function settingsIn(query: string): Readonly<Record<string, string>> {
-  const settings: Record<string, string> = {};
-  for (const pair of query.split('&').filter((parameter) => parameter !== '')) {
-    const [, name = '', value = ''] = /^(\w+)=(.*)$/s.exec(pair) ?? refuse();
-    if (!IGNORED.has(name)) settings[name] = decodeUrlPart(value);
-  }
-  return settings;
+function settingsIn({ parameters }: ConnectionString): Readonly<Record<string, string>> {
+  if (!parameters.every(({ head }) => /^(?:\w+=)?$/.test(head))) refuse();
+  const used = parameters.filter(({ name }) => name !== '' && !IGNORED.has(name));
+  return Object.fromEntries(used.map(({ name, value }) => [name, percentDecoded(value)]));
 }
 
 function refuse(): never {
-  throw invalidRequest(EXAMPLE);
+  throw invalidRequest(
+    'connection_url must look like "{{username}}:{{password}}@tcp(db.example:3306)/"',
+  );
 }

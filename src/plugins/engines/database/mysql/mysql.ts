@@ -6,7 +6,7 @@ import {
   type LoginResponse,
   refusalOf,
 } from '../../../account-rotation/index.ts';
-import { ignoredParameters } from '../addresses.ts';
+import { readWritten } from '../addresses.ts';
 import type {
   Database,
   DatabaseKind,
@@ -17,7 +17,7 @@ import type {
 } from '../database-kind.ts';
 import { eachStatement, filledStatement, requireCreation } from '../statements.ts';
 import { accountOf, isAbsent, quoted } from './accounts.ts';
-import { IGNORED, readAddress, withoutPassword } from './address.ts';
+import { IGNORED, partsOf, readAddress, withPlainTls } from './address.ts';
 import { hasNumber, NOT_UNDERSTOOD } from './failures.ts';
 import { MysqlConnections } from './mysql-connections.ts';
 import { removeLogin } from './remove-login.ts';
@@ -30,6 +30,7 @@ const RULES = {
   runsComments: true,
 } as const;
 const TIME = '2006-01-02 15:04:05-0700';
+const LIMITS_LOGIN = /^(?:serverPubKey=.|allowNativePasswords=(?:false|0))/is;
 const UNDO_MS = 10_000;
 const PRESERVED_METHODS = ['ed25519', 'parsec'] as const;
 /**
@@ -59,29 +60,12 @@ export const mysql: DatabaseKind = {
     lengthMax: 32,
   },
   keepsFormer: true,
-  read(details) {
-    const { connectionUrl, tlsCa, tlsCertificateKey } = details;
-    const { login } = readAddress(connectionUrl, tlsCa !== '' || tlsCertificateKey !== '');
-    const limitsLogin = /[?&](?:serverPubKey=[^&]|allowNativePasswords=(?:false|0))/i.test(
-      connectionUrl,
-    );
-    return {
-      details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
-      login,
-      ...(limitsLogin && {
-        unsupported:
-          'serverPubKey and allowNativePasswords=false are not supported: protect the login with tls=true or tls_ca',
-      }),
-      warnings: [
-        ...ignoredParameters(withoutPassword(connectionUrl), IGNORED),
-        ...(login.password === undefined
-          ? []
-          : [
-              'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
-            ]),
-      ],
-    };
-  },
+  read: (details) => readWritten(details, partsOf(details.connectionUrl), IGNORED),
+  urlToStore: ({ connectionUrl }) => withPlainTls(connectionUrl),
+  unsupported: ({ connectionUrl }) =>
+    partsOf(connectionUrl).parameters.some(({ head, value }) => LIMITS_LOGIN.test(head + value))
+      ? 'serverPubKey and allowNativePasswords=false are not supported: protect the login with tls=true or tls_ca'
+      : undefined,
   endpoints: ({ connectionUrl, tlsCa, tlsCertificateKey }) =>
     readAddress(connectionUrl, tlsCa !== '' || tlsCertificateKey !== '').hosts.map((host) =>
       'socketPath' in host ? host.socketPath : `${host.host}:${host.port}`,

@@ -1,12 +1,23 @@
-import { areLocal } from '../../../../formats/database-setup/index.ts';
+import {
+  areLocal,
+  type ConnectionString,
+  isPort,
+  type PostgresSettings,
+  percentDecoded,
+  postgresServers,
+  readPostgres,
+  type Server,
+  settingsBeforeQuery,
+  splitHosts,
+  unquoted,
+} from '../../../../formats/connection-strings/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
-import type { Login } from '../../../account-rotation/index.ts';
-import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
+import type { Details } from '../connection-fields.ts';
 
 /** The parsed `connection_url`. */
 export interface PostgresAddress {
   /** The servers, in the order in which they are tried. */
-  readonly hosts: readonly { readonly host: string; readonly port: number }[];
+  readonly hosts: readonly Server[];
   readonly database: string;
   readonly sslmode: string;
   /** A server is remote and nobody has chosen an `sslmode`, so it is `verify-full`. */
@@ -18,11 +29,12 @@ export interface PostgresAddress {
   readonly applicationName: string;
   /** `channel_binding=require`: logins without channel binding are refused. */
   readonly isBoundToTls: boolean;
-  /** The login, if the address contains one instead of "{{username}}" and "{{password}}". */
-  readonly login: Partial<Login>;
+  /** `gssencmode=require`, which the driver can't provide. */
+  readonly needsGss: boolean;
 }
 
-const PORT = 5432;
+/** The database of a stored address that names none. */
+export const STORED_DATABASE = 'postgres';
 const CHANNEL_BINDINGS = ['disable', 'prefer', 'require'];
 const SSLMODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'];
 /** Address parameters that name certificate files. They are rejected, because any node can become the leader. */
@@ -39,24 +51,23 @@ export const IGNORED: ReadonlySet<string> = new Set(
   tcp_user_timeout`.split(/\s+/),
 );
 
-/** Parses a PostgreSQL address. @throws StrongroomError without the address, which may contain a password. */
-export function readAddress(text: string, isEscaped = true): PostgresAddress {
-  if (text.trim() === '') throw invalidRequest('connection_url is missing');
-  const parsed = /^postgres(?:ql)?:\/\//.test(text.trim())
-    ? fromUri(text.trim(), isEscaped)
-    : fromKeywords(text);
+type Address = Pick<Details, 'connectionUrl' | 'disableEscaping'>;
+
+/** Reads a stored address. @throws StrongroomError without the address, which may contain a password. */
+export function readAddress(details: Address): PostgresAddress {
+  const settings = storedSettings(details);
   const {
-    host = 'localhost',
-    port = '',
-    dbname,
-    user = '',
-    password = '',
+    host: _host,
+    port: _port,
+    user: _user,
+    password: _password,
+    dbname: database = '',
     sslmode,
     options = '',
     application_name: applicationName = 'strongroom',
     channel_binding: channelBinding = 'prefer',
     ...rest
-  } = parsed;
+  } = settings;
   const file = Object.keys(rest).find((name) => FILES.includes(name));
   if (file !== undefined)
     throw invalidRequest(
@@ -66,90 +77,53 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
     throw invalidRequest(`sslmode must be one of ${SSLMODES.join(', ')}`);
   if (!CHANNEL_BINDINGS.includes(channelBinding))
     throw invalidRequest(`channel_binding must be one of ${CHANNEL_BINDINGS.join(', ')}`);
-  const ports = port.split(',');
-  const hosts = host.split(',').map((item, at) => {
-    const number = Number(ports[at] || ports[0] || PORT);
-    if (!Number.isInteger(number) || number < 1 || number > 65_535)
-      throw invalidRequest('connection_url has a port that is not a number from 1 to 65535');
-    return { host: item || 'localhost', port: number };
-  });
+  const hosts = postgresServers(settings);
+  if (!hosts.every(({ port }) => isPort(port)))
+    throw invalidRequest('connection_url has a port that is not a number from 1 to 65535');
   // Without verified TLS, an impostor could relay the login, even SCRAM, and then own the session.
-  const isTlsImplied = sslmode === undefined && !areLocal(hosts.map((one) => one.host));
+  const isTlsImplied = sslmode === undefined && !areLocal(hosts);
   return {
     hosts,
-    database: dbname ?? 'postgres',
+    database,
     sslmode: sslmode ?? (isTlsImplied ? 'verify-full' : 'prefer'),
     isTlsImplied,
     session: Object.fromEntries(Object.entries(rest).filter(([name]) => !IGNORED.has(name))),
     options,
     applicationName,
     isBoundToTls: channelBinding === 'require',
-    login: {
-      ...(isLiteral(user, 'username') ? { username: user } : {}),
-      ...(isLiteral(password, 'password') ? { password } : {}),
-    },
+    needsGss: rest['gssencmode'] === 'require',
   };
 }
 
-/** The address without its password. */
-export function withoutPassword(text: string): string {
-  const hidden = (all: string, before: string, password: string) =>
-    isLiteral(password, 'password') ? before + MASK : all;
-  const [, scheme = '', userinfo, rest = ''] = URI.exec(text.trim()) ?? [];
-  if (scheme === '')
-    return text.replace(
-      /(\bpassword\s*=\s*)('(?:[^'\\]|\\.)*'|(?:\\.|\S)*)/gs,
-      (all, before: string, value: string) => hidden(all, before, value.replace(/^'|'$/g, '')),
+/** @throws StrongroomError `request.invalid` */
+export function partsOf(text: string): ConnectionString {
+  if (text.trim() === '') throw invalidRequest('connection_url is missing');
+  const parts = readPostgres(text);
+  if (parts === undefined)
+    throw invalidRequest(
+      'connection_url must look like "postgresql://{{username}}:{{password}}@db.example:5432/app"',
     );
-  const login = userinfo?.replace(/^([^:]*:)(.*)$/s, hidden);
-  const location = rest.replace(/([?&]password=)([^&]*)/g, hidden);
-  return `${scheme}${login === undefined ? '' : `${login}@`}${location}`;
+  if (splitHosts(parts.hosts) === undefined)
+    throw invalidRequest('connection_url has an invalid host');
+  if (parts.parameters.some(({ head }) => head !== '' && !head.includes('=')))
+    throw invalidRequest('connection_url has a setting without a value');
+  return parts;
 }
 
-/** Splits a PostgreSQL URI. The login ends at the last "@", because the password may contain others. */
-const URI = /^(postgres(?:ql)?:\/\/)(?:(.*)@)?([^/?@]*(?:\/[^?]*)?(?:\?.*)?)$/s;
-
-type Settings = Readonly<Record<string, string>>;
-
-function fromUri(text: string, isEscaped: boolean): Settings {
-  const [, , userinfo, location = ''] = URI.exec(text) ?? [];
-  const [, hosts = '', database = '', query = ''] =
-    /^([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/s.exec(location) ?? [];
-  const decoded = (part: string) => (isEscaped ? decodeUrlPart(part) : part);
-  const settings: Record<string, string> = {};
-  for (const pair of query.split('&').filter((parameter) => parameter !== '')) {
-    const at = pair.indexOf('=');
-    if (at < 0) throw invalidRequest('connection_url has a setting without a value');
-    settings[pair.slice(0, at)] = decoded(pair.slice(at + 1));
-  }
-  if (hosts !== '') {
-    const endpoints = hosts.split(',').map((item) => /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(item));
-    if (endpoints.some((endpoint) => endpoint === null))
-      throw invalidRequest('connection_url has an invalid host');
-    settings['host'] = endpoints
-      .map((endpoint) => (endpoint?.[1] ?? '').replace(/^\[|\]$/g, ''))
-      .join(',');
-    settings['port'] = endpoints.map((endpoint) => endpoint?.[2] ?? '').join(',');
-  }
-  if (database !== '') settings['dbname'] = decoded(database);
-  if (userinfo !== undefined) {
-    const at = userinfo.indexOf(':');
-    settings['user'] = decoded(at < 0 ? userinfo : userinfo.slice(0, at));
-    if (at >= 0) settings['password'] = decoded(userinfo.slice(at + 1));
-  }
-  return settings;
-}
-
-function fromKeywords(text: string): Settings {
-  const settings: Record<string, string> = {};
-  const pairs = /\s*(\w+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|((?:[^\s'\\]|\\.)*))(?=\s|$)/sy;
-  while (pairs.lastIndex < text.trimEnd().length) {
-    const [, name, quoted, plain = ''] = pairs.exec(text) ?? [];
-    if (name === undefined)
-      throw invalidRequest(
-        'connection_url must look like "postgresql://{{username}}:{{password}}@db.example:5432/app"',
-      );
-    settings[name] = (quoted ?? plain).replace(/\\(.)/gs, '$1');
-  }
-  return settings;
+/** What a stored address means, in every release. `written-address.ts` explains why that can differ from a new one. */
+export function storedSettings({ connectionUrl, disableEscaping }: Address): PostgresSettings {
+  const parts = partsOf(connectionUrl);
+  const decoded = (written: string) => {
+    if (parts.syntax === 'keywords') return unquoted(written).replace(/\\(.)/gs, '$1');
+    return disableEscaping ? written : percentDecoded(written);
+  };
+  const named = parts.parameters.filter(({ head }) => head !== '');
+  const { dbname, ...location } = settingsBeforeQuery(parts);
+  return {
+    dbname: STORED_DATABASE,
+    ...Object.fromEntries(named.map(({ name, value }) => [name, decoded(value)])),
+    ...location,
+    ...(parts.username !== undefined && { user: decoded(parts.username) }),
+    ...(dbname !== undefined && { dbname: decoded(dbname) }),
+  };
 }

@@ -25,21 +25,26 @@ export class ClientOpener {
   constructor({ details, reach }: DatabaseSettings) {
     this.#details = details;
     this.#reach = reach;
-    this.address = readAddress(details.connectionUrl, !details.disableEscaping);
+    this.address = readAddress(details);
   }
 
   /** Connects to one server. Returns the client, and the options for a pool. @throws the driver's error. */
   async open(host: Target, login: Login, database?: string) {
     const { sslmode } = this.address;
-    if (sslmode === 'disable') return await this.#openBy(host, login, false, database);
+    // PostgreSQL never offers TLS at a socket, and libpq ignores `sslmode` there.
+    if (sslmode === 'disable' || host.host.startsWith('/'))
+      return await this.#openBy(host, login, false, database);
     try {
       return await this.#openBy(host, login, this.#tls(), database);
     } catch (error) {
       // The driver has no error code for a server without TLS, so its message is matched.
-      if (codeOf(error) !== undefined || !/does not support SSL/.test(String(error))) throw error;
-      if (sslmode !== 'prefer' && sslmode !== 'allow')
-        throw Object.assign(new Error('It does not support TLS'), { code: 'NO_SSL_SUPPORT' });
-      return await this.#openBy(host, login, false, database);
+      const hasNoTls = codeOf(error) === undefined && /does not support SSL/.test(String(error));
+      // With a CA, an impostor must not get past the check by offering no TLS.
+      const isOptional = ['prefer', 'allow'].includes(sslmode) && this.#details.tlsCa === '';
+      if (isOptional && (hasNoTls || isRefusedByRules(error)))
+        return await this.#openBy(host, login, false, database);
+      if (!hasNoTls) throw error;
+      throw Object.assign(new Error('It does not support TLS'), { code: 'NO_SSL_SUPPORT' });
     }
   }
 
@@ -118,6 +123,13 @@ export class ClientOpener {
       ...(tlsCertificate === '' ? {} : { cert: tlsCertificate, key: privateKey }),
     };
   }
+}
+
+/** Whether pg_hba.conf has refused the connection. A failed login has the same code, but isn't repeated without TLS. */
+function isRefusedByRules(error: unknown): boolean {
+  return (
+    codeOf(error) === '28000' && Reflect.get(Object(error), 'routine') === 'ClientAuthentication'
+  );
 }
 
 /** Makes sockets that only reach allowed addresses, because the driver has no option for name lookups. */

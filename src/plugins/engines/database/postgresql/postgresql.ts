@@ -1,7 +1,8 @@
+import { postgresSettings } from '../../../../formats/connection-strings/index.ts';
 import { goTime } from '../../../../formats/go-template/index.ts';
 import { invalidRequest, SystemRandom } from '../../../../lib/index.ts';
 import { afterChange, Batcher, isRefusal } from '../../../account-rotation/index.ts';
-import { ignoredParameters } from '../addresses.ts';
+import { readWritten } from '../addresses.ts';
 import type {
   Database,
   DatabaseKind,
@@ -11,12 +12,13 @@ import type {
   PasswordChange,
 } from '../database-kind.ts';
 import { eachStatement, filledStatement, requireCreation } from '../statements.ts';
-import { IGNORED, readAddress, withoutPassword } from './address.ts';
+import { IGNORED, partsOf, readAddress } from './address.ts';
 import { READ_ONLY } from './failures.ts';
 import { PostgresConnections } from './postgres-connections.ts';
 import { GRANT_LOCK, removeLoginBy, removeLogins } from './remove-logins.ts';
 import { DEFAULT_ITERATIONS, scramVerifier } from './scram.ts';
 import { type TakenPasswords, takenPasswords } from './taken-passwords.ts';
+import { urlToShow, urlToStore } from './written-address.ts';
 
 const RULES = {
   hasBackslashes: false,
@@ -55,39 +57,26 @@ export const postgresql: DatabaseKind = {
     lengthMax: 63,
   },
   read(details) {
-    const { connectionUrl, passwordAuthentication, disableEscaping } = details;
-    const address = readAddress(connectionUrl, !disableEscaping);
-    if (!['', 'password', 'scram-sha-256'].includes(passwordAuthentication))
+    const parts = partsOf(details.connectionUrl);
+    if (!['', 'password', 'scram-sha-256'].includes(details.passwordAuthentication))
       throw invalidRequest('\'password_authentication\' must be "password" or "scram-sha-256"');
-    const needsGss = /[?&\s]gssencmode\s*=\s*'?require\b/.test(` ${connectionUrl}`);
-    return {
-      details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
-      login: address.login,
-      ...(needsGss && {
-        unsupported: 'gssencmode=require is not supported: use sslmode=verify-full',
-      }),
-      warnings: [
-        ...ignoredParameters(withoutPassword(connectionUrl), IGNORED),
-        ...(address.login.password === undefined
-          ? []
-          : [
-              'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
-            ]),
-      ],
-    };
+    const { user = '', password = '' } = postgresSettings(parts);
+    return readWritten(details, parts, IGNORED, { username: user, password });
   },
-  endpoints: ({ connectionUrl, disableEscaping }) =>
-    readAddress(connectionUrl, !disableEscaping).hosts.map(({ host, port }) => `${host}:${port}`),
-  clientSettings({ connectionUrl, disableEscaping }) {
-    const { database, sslmode } = readAddress(connectionUrl, !disableEscaping);
+  urlToStore,
+  urlToShow,
+  unsupported: (details) =>
+    readAddress(details).needsGss
+      ? 'gssencmode=require is not supported: use sslmode=verify-full'
+      : undefined,
+  endpoints: (details) => readAddress(details).hosts.map(({ host, port }) => `${host}:${port}`),
+  clientSettings(details) {
+    const { database, sslmode } = readAddress(details);
     return { kind: 'postgresql', database, tls: sslmode };
   },
-  plaintextOption: ({ connectionUrl, disableEscaping }) =>
-    readAddress(connectionUrl, !disableEscaping).isTlsImplied
-      ? 'sslmode=prefer in connection_url'
-      : undefined,
-  bindsChannel: ({ connectionUrl, disableEscaping }) =>
-    readAddress(connectionUrl, !disableEscaping).isBoundToTls,
+  plaintextOption: (details) =>
+    readAddress(details).isTlsImplied ? 'sslmode=prefer in connection_url' : undefined,
+  bindsChannel: (details) => readAddress(details).isBoundToTls,
   open: (settings) => Promise.resolve(new PostgresDatabase(settings)),
 };
 

@@ -1,8 +1,8 @@
 import type { RedisClientType } from '@redis/client';
+import { type Server } from '../../../../formats/connection-strings/index.ts';
 import { type Reach, serverNameOf } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import type { Details } from '../connection-fields.ts';
-import type { RedisNode } from './address.ts';
 import { codeOf, failureOf } from './failures.ts';
 
 const CONNECT_MS = 5_000;
@@ -15,14 +15,14 @@ export type Reply = string | number | null | readonly Reply[];
 /** A client for one Redis server, with one open connection. */
 export class RedisServer implements Disposable {
   readonly name: string;
-  readonly #node: RedisNode;
+  readonly #node: Server;
   readonly #details: Details;
   readonly #isEncrypted: boolean;
   readonly #login: Login;
   readonly #reach: Reach;
   #client: Promise<Client> | undefined;
 
-  constructor(node: RedisNode, isEncrypted: boolean, details: Details, login: Login, reach: Reach) {
+  constructor(node: Server, isEncrypted: boolean, details: Details, login: Login, reach: Reach) {
     this.#reach = reach;
     this.name = `${node.host}:${node.port}`;
     this.#node = node;

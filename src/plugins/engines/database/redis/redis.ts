@@ -13,6 +13,7 @@ import {
   requireGone,
   serverUnreachable,
 } from '../../../account-rotation/index.ts';
+import { readWritten } from '../addresses.ts';
 import {
   type Database,
   type DatabaseKind,
@@ -23,7 +24,7 @@ import {
   UNREACHABLE_SERVERS,
 } from '../database-kind.ts';
 import { aclRules } from './acl-rules.ts';
-import { readAddress, withoutPassword } from './address.ts';
+import { partsOf, readAddress } from './address.ts';
 import { codeOf, failureOf } from './failures.ts';
 import { RedisServer } from './redis-server.ts';
 
@@ -50,19 +51,10 @@ export const redis: DatabaseKind = {
     lengthMax: 100,
   },
   keepsFormer: true,
-  read(details) {
-    const { login } = readAddress(details);
-    return {
-      details: { ...details, connectionUrl: withoutPassword(details.connectionUrl) },
-      login,
-      warnings:
-        login.password === undefined
-          ? []
-          : [
-              'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
-            ],
-    };
-  },
+  read: (details) =>
+    details.connectionUrl === ''
+      ? { details, login: {}, warnings: [] }
+      : readWritten(details, partsOf(details.connectionUrl)),
   plaintextOption: (details) =>
     readAddress(details).isTlsImplied ? 'tls=false and insecure_tls=true' : undefined,
   endpoints: (details) => readAddress(details).nodes.map(({ host, port }) => `${host}:${port}`),

@@ -1,6 +1,7 @@
 import { hasCode, invalidRequest, randomLetters, StrongroomError } from '../../../../lib/index.ts';
 import {
   checkSettings,
+  directoriesOf,
   serverTrustOf,
   warningsOfSettings,
 } from '../../../../outbound/ldap/index.ts';
@@ -202,7 +203,7 @@ async function check(wanted: ConfigFields, login: Login, isLenient: boolean): Pr
   if (wanted.passwordPolicy !== '' && wanted.length !== 0)
     throw invalidRequest("cannot set both 'password_policy' and 'length'");
   checkSettings(settingsOf(wanted, login), isLenient);
-  if (schema === 'ad' && !starttls && /(?:^|,)\s*ldap:/.test(url))
+  if (schema === 'ad' && !starttls && directoriesOf({ url }).some(({ isSecure }) => !isSecure))
     throw invalidRequest(
       'Active Directory accepts passwords only over TLS: use ldaps://, or set starttls',
     );

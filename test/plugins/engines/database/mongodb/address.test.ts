@@ -1,13 +1,18 @@
 import { expect, it } from 'vitest';
 import { parseDatabaseAddress } from '../../../../../src/formats/database-setup/index.ts';
-import {
-  readAddress,
-  withoutPassword,
-} from '../../../../../src/plugins/engines/database/mongodb/address.ts';
+import { readAddress as readStored } from '../../../../../src/plugins/engines/database/mongodb/address.ts';
 import {
   readStatement,
   writeConcernOf,
 } from '../../../../../src/plugins/engines/database/mongodb/documents.ts';
+import { mongodb } from '../../../../../src/plugins/engines/database/mongodb/mongodb.ts';
+import { detailsOf } from '../details.ts';
+
+const readAddress = (text: string) => ({
+  ...readStored(text),
+  login: mongodb.read(detailsOf(text)).login,
+});
+const withoutPassword = (text: string) => mongodb.read(detailsOf(text)).details.connectionUrl;
 
 it('an address lists servers, a database and options, and those for applications are ignored', () => {
   const text =

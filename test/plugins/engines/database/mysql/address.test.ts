@@ -1,10 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import {
-  readAddress,
-  withoutPassword,
+  readAddress as readStored,
+  withPlainTls,
 } from '../../../../../src/plugins/engines/database/mysql/address.ts';
+import { mysql } from '../../../../../src/plugins/engines/database/mysql/mysql.ts';
 import { supportsTwoPasswords } from '../../../../../src/plugins/engines/database/mysql/server-version.ts';
+import { detailsOf } from '../details.ts';
 
+const withoutPassword = (text: string) => mysql.read(detailsOf(text)).details.connectionUrl;
+const readAddress = (text: string) => ({
+  ...readStored(withPlainTls(text)),
+  login: mysql.read(detailsOf(text)).login,
+});
 const one = (host: string, port = 3306) => [{ host, port }];
 
 describe('an address of MySQL', () => {
@@ -20,6 +27,10 @@ describe('an address of MySQL', () => {
     ['root:p@ss/w:rd@tcp(db)/', { login: { username: 'root', password: 'p@ss/w:rd' } }],
     ['tcp([::1]:3306)/?tls=true', { hosts: one('::1'), tls: 'true', login: {} }],
     ['u@/', { hosts: one('127.0.0.1'), login: { username: 'u' }, tls: 'preferred' }],
+    ['tcp(a)/?tls=0', { tls: 'false' }],
+    ['tcp(localhost)/?tls=false&tls=1', { tls: 'true' }],
+    ['tcp(a)/?tls=Skip-Verify', { tls: 'skip-verify' }],
+    ['tcp(a)/?tls=', { tls: 'true', isTlsImplied: true }],
     ['tcp(a:1,b)/', { hosts: [...one('a', 1), ...one('b')] }],
     ['u@unix(/run/mysqld/mysqld.sock)/app', { hosts: [{ socketPath: '/run/mysqld/mysqld.sock' }] }],
     [

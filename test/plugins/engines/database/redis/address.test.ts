@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { Details } from '../../../../../src/plugins/engines/database/connection-fields.ts';
 import { aclRules } from '../../../../../src/plugins/engines/database/redis/acl-rules.ts';
-import {
-  readAddress,
-  withoutPassword,
-} from '../../../../../src/plugins/engines/database/redis/address.ts';
+import { readAddress as readStored } from '../../../../../src/plugins/engines/database/redis/address.ts';
+import { redis } from '../../../../../src/plugins/engines/database/redis/redis.ts';
+import { detailsOf } from '../details.ts';
 
-const details = (given: Partial<Details>) =>
-  ({ connectionUrl: '', host: '', port: 0, tls: false, ...given }) as Details;
+const details = (given: Partial<Details>) => detailsOf('', given);
+const readAddress = (given: Details) => ({ ...readStored(given), login: redis.read(given).login });
+const withoutPassword = (text: string) => redis.read(detailsOf(text)).details.connectionUrl;
 const a = { host: 'a', port: 6379 };
 
 describe('an address of Redis', () => {
