@@ -1,4 +1,4 @@
-import { isLoopback } from '../../src/server/config/loopback.ts';
+import { isLoopback } from '../../src/lib/index.ts';
 import { wrongFlag } from '../run-script.ts';
 import type { Side } from './play.ts';
 

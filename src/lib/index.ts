@@ -105,7 +105,14 @@ export {
   grpcMessageLength,
   isOneGrpcFrame,
 } from './network/grpc-frame.ts';
-export { asciiHost, canonicalHost, readEmail, readHostName, readUri } from './network/host-name.ts';
+export {
+  asciiHost,
+  canonicalHost,
+  isLoopback,
+  readEmail,
+  readHostName,
+  readUri,
+} from './network/host-name.ts';
 export {
   addressText,
   canonicalAddress,

@@ -5,7 +5,13 @@ import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { trustedBundle } from '../../delivery/sandbox/index.ts';
-import { StrongroomError, sleep, systemClock, whyNoResponse } from '../../lib/index.ts';
+import {
+  StrongroomError,
+  sleep,
+  systemClock,
+  whyNoResponse,
+  withoutBrackets,
+} from '../../lib/index.ts';
 import { brokeredServers, databaseVariables } from './brokered-servers.ts';
 import type { BrokeredServices, ProgramBroker } from './program-broker.ts';
 
@@ -115,7 +121,7 @@ function requestBroker(
 ) {
   const isSecure = address.protocol === 'https:';
   const outgoing = (isSecure ? secureRequest : request)({
-    host: address.hostname.replace(/^\[(.*)\]$/, '$1'),
+    host: withoutBrackets(address.hostname),
     port: address.port || (isSecure ? 443 : 80),
     method: options.method ?? 'GET',
     path: options.path,

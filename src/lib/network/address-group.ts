@@ -1,6 +1,6 @@
 import { StrongroomError } from '../errors/strongroom-error.ts';
+import { unmapped } from './ip-address.ts';
 
-const MAPPED = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i;
 /** An IPv6 address has eight groups; the first four name the network. */
 const NETWORK_GROUPS = 4;
 /** Separates a node from the address that it reports. No IP address contains it. */
@@ -11,9 +11,8 @@ const REPORTED_SEPARATOR = '/';
  * /64 network has 2^64 addresses (RFC 4291 2.5.4).
  */
 export function addressGroup(address: string): string {
-  if (!address.includes(':')) return address;
-  const mapped = MAPPED.exec(address)?.[1];
-  if (mapped !== undefined) return mapped;
+  const plain = unmapped(address);
+  if (!plain.includes(':')) return plain;
   const [left = '', right] = address.split('::');
   const groups = left === '' ? [] : left.split(':');
   if (right !== undefined) {

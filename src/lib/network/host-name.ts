@@ -1,5 +1,6 @@
+import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
-import { canonicalAddress } from './ip-address.ts';
+import { canonicalAddress, withoutBrackets } from './ip-address.ts';
 
 const LABEL = /^(?!-)[a-z0-9-]{1,63}(?<!-)$/;
 /** Matches a label with one "*", which is only allowed as the leftmost label (RFC 6125 6.4.3). */
@@ -15,6 +16,14 @@ export function asciiHost(name: string): string {
 /** The one spelling of a host name or IP address, for comparisons. It accepts any text, also a pattern with "*". */
 export function canonicalHost(text: string): string {
   return canonicalAddress((asciiHost(text) || text.toLowerCase()).replace(/(?<=[^.])\.$/, ''));
+}
+
+/** Whether a host always means this machine. An IPv6 address may have brackets. */
+export function isLoopback(host: string): boolean {
+  const plain = canonicalAddress(withoutBrackets(host));
+  return (
+    plain === 'localhost' || plain === '::1' || (isIP(plain) === 4 && plain.startsWith('127.'))
+  );
 }
 
 /** Reads a host name for a certificate, which may have a wildcard but no final dot; undefined if it is invalid. */

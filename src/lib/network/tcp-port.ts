@@ -1,5 +1,6 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { StrongroomError } from '../errors/strongroom-error.ts';
+import { withoutBrackets } from './ip-address.ts';
 
 /**
  * Connections that may wait to be accepted, as far as the system allows. Beyond Node's 511, clients that all reconnect
@@ -10,7 +11,7 @@ const BACKLOG = 16_384;
 /** Splits `host:port`. An IPv6 host is in brackets. */
 export function splitAddress(address: string): { readonly host: string; readonly port: number } {
   const colon = address.lastIndexOf(':');
-  const host = address.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
+  const host = withoutBrackets(address.slice(0, colon));
   return { host, port: Number(address.slice(colon + 1)) };
 }
 

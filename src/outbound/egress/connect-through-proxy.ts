@@ -1,7 +1,7 @@
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
-import { StrongroomError } from '../../lib/index.ts';
+import { StrongroomError, withoutBrackets } from '../../lib/index.ts';
 import { proxyFor } from './proxy-for.ts';
 
 /**
@@ -21,7 +21,7 @@ export async function connectThroughProxy(
   const send = proxy.protocol === 'https:' ? httpsRequest : httpRequest;
   return await new Promise((resolve, reject) => {
     const request = send({
-      host: proxy.hostname.replace(/^\[(.*)\]$/, '$1'),
+      host: withoutBrackets(proxy.hostname),
       port: proxy.port || (proxy.protocol === 'https:' ? 443 : 80),
       method: 'CONNECT',
       path: authority,

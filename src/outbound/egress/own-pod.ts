@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { POD_ACCOUNT, podApiServer, savedText } from '../../lib/index.ts';
+import { POD_ACCOUNT, podApiServer, savedText, withoutBrackets } from '../../lib/index.ts';
 
 const SERVICE_NAME = /^kubernetes(?:\.default(?:\.svc(?:\.cluster\.local)?)?)?$/;
 
@@ -12,7 +12,7 @@ const SERVICE_NAME = /^kubernetes(?:\.default(?:\.svc(?:\.cluster\.local)?)?)?$/
 export function isOwnCluster(address: string, isTrusted: boolean): boolean {
   const { href, host, hostname, port } = new URL(address);
   if (isTrusted) {
-    const name = hostname.replace(/^\[|\]$/g, '');
+    const name = withoutBrackets(hostname);
     return name === process.env['KUBERNETES_SERVICE_HOST'] || SERVICE_NAME.test(name);
   }
   if (href !== `https://${host}/`) return false;

@@ -1,6 +1,13 @@
 import dns from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
-import { deferred, type Networks, type OwnIdentity, type Reach } from '../../lib/index.ts';
+import {
+  canonicalHost,
+  deferred,
+  type Networks,
+  type OwnIdentity,
+  type Reach,
+  withoutBrackets,
+} from '../../lib/index.ts';
 import { isOutsideAddress } from './outside-address.ts';
 
 /** A node behind a proxy may have no DNS server for outside names, so it waits only briefly for one. */
@@ -37,7 +44,7 @@ export class LimitedReach implements Reach {
   /** Resolves a name to allowed addresses only. Node doesn't call it for an IP address, so `to` checks those. */
   readonly lookup: LookupFunction = (host, options, done) => {
     const { isAllowed, source = dns.lookup as LookupFunction } = this.#rules;
-    const name = host.toLowerCase().replace(/\.$/, '');
+    const name = canonicalHost(host);
     source(host, { ...options, all: true }, (error, response) => {
       const found = Array.isArray(response) ? response : [];
       const [first, ...others] = found.filter(({ address }) => isAllowed(address, name));
@@ -52,7 +59,7 @@ export class LimitedReach implements Reach {
   }
 
   to(written: string) {
-    const host = written.replace(/^\[(.*)\]$/, '$1');
+    const host = withoutBrackets(written);
     const isName = isIP(host) === 0 && !host.startsWith('/');
     if (!isName && !this.allows(host)) throw this.#refusal(host);
     return { host, lookup: this.lookup };

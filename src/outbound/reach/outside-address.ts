@@ -10,8 +10,7 @@ const metadata = new Networks([
   'fd20:ce::254',
 ]);
 /** Addresses of this machine, and reserved ranges. */
-const HERE = ['0.0.0.0/8', '127.0.0.0/8', '224.0.0.0/3', '::/127', 'ff00::/8'];
-const here = new Networks(HERE);
+const here = new Networks(['0.0.0.0/8', '127.0.0.0/8', '224.0.0.0/3', '::/127', 'ff00::/8']);
 
 /** Whether a person without rights on this machine may choose this IP address. The path of a socket is none. */
 export function isOutsideAddress(address: string): boolean {
@@ -24,13 +23,5 @@ export function mayBeMetadata(address: string): boolean {
 
 /** Whether a whole network lies on this machine or in a reserved range. */
 export function isLocalNetwork(network: string): boolean {
-  const [address = ''] = network.split('/');
-  return HERE.some(
-    (range) => hostBitsOf(network) <= hostBitsOf(range) && new Networks([range]).has(address),
-  );
-}
-
-function hostBitsOf(network: string): number {
-  const [address = '', prefix] = network.split('/');
-  return prefix === undefined ? 0 : (isIP(address) === 4 ? 32 : 128) - Number(prefix);
+  return here.covers(network);
 }

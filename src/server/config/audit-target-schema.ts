@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import { isLoopback } from '../../lib/index.ts';
 import { bucketFields } from './bucket-schema.ts';
 import { name, path } from './fields.ts';
-import { isLoopback } from './loopback.ts';
 
 const schemes = {
   socket: ['tcp:', 'tls:', 'unix:'],

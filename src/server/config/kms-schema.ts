@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { isLoopback } from '../../lib/index.ts';
 import { name } from './fields.ts';
-import { isLoopback } from './loopback.ts';
 
 const identity = z
   .enum(['environment', 'instance'])

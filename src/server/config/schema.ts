@@ -1,11 +1,16 @@
 import * as z from 'zod';
-import { isNetwork, isStoreAddress } from '../../lib/index.ts';
+import {
+  canonicalAddress,
+  isLoopback,
+  isNetwork,
+  isStoreAddress,
+  splitAddress,
+} from '../../lib/index.ts';
 import { auditTarget } from './audit-target-schema.ts';
 import { bucketFields } from './bucket-schema.ts';
 import { name, path } from './fields.ts';
 import { hasOnePinSource, hsm, ONE_PIN_SOURCE, tokenFields } from './hsm-schema.ts';
 import { kmsSlots } from './kms-schema.ts';
-import { isLoopback } from './loopback.ts';
 import { changeWebhook, endingWebhook, tracing, webhook } from './webhook-schema.ts';
 
 const NAME_CHARS_MAX = 64;
@@ -343,7 +348,7 @@ export const nodeConfigSchema = z
       issue('bootstrap', 'needs kind "voter": the first node of a cluster must vote');
     }
     const { alsoListen } = config.api;
-    const listens = [config.api, ...alsoListen].map(({ listen }) => hostOf(listen));
+    const listens = [config.api, ...alsoListen].map(({ listen }) => splitAddress(listen).host);
     if (config.profile?.reachableByOthers === false && !listens.every(isLoopback)) {
       issue(
         'profile',
@@ -366,13 +371,8 @@ export const nodeConfigSchema = z
     }
   });
 
-function hostOf(listen: string): string {
-  return listen.slice(0, listen.lastIndexOf(':'));
-}
-
 function isWildcard(listen: string): boolean {
-  const host = hostOf(listen);
-  return host === '0.0.0.0' || host === '[::]' || host === '[::0]';
+  return ['0.0.0.0', '::'].includes(canonicalAddress(splitAddress(listen).host));
 }
 
 /** The configuration in a file, where fields with defaults may be left out. */

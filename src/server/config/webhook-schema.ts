@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isLoopback } from './loopback.ts';
+import { isLoopback } from '../../lib/index.ts';
 
 /**
  * A receiver of POST requests. Never set by the API, because the machine's administrator decides what a node contacts.

@@ -1,4 +1,4 @@
-import { isIP } from 'node:net';
+import { isNetwork } from '../../lib/index.ts';
 import type { MessageOf } from '../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import { allTogether } from '../plugin/records/record-store.ts';
@@ -130,7 +130,8 @@ function rateOf(
   if (rate === 0) throw refused("'rate' is invalid: it must be a number above 0");
   if (groupBy !== '' && !groupings.includes(groupBy))
     throw refused(`'group_by' must be one of ${groupings.join(', ')}`);
-  if (address !== '') checkNetwork(address);
+  if (address !== '' && !isNetwork(address))
+    throw refused("'address' must be a network such as 10.0.0.0/8");
   const { path, namespace } = resolveQuotaPath(storage, request.path);
   requireRoles(path, role);
   return {
@@ -146,12 +147,4 @@ function rateOf(
     blockMs: request.blockMs,
     groupBy: (groupBy || 'ip') as Grouping,
   };
-}
-
-function checkNetwork(network: string): void {
-  const [host = '', bits] = network.split('/');
-  const family = isIP(host);
-  const most = family === 4 ? 32 : 128;
-  if (family !== 0 && /^\d{1,3}$/.test(bits ?? '0') && Number(bits ?? 0) <= most) return;
-  throw refused("'address' must be a network such as 10.0.0.0/8");
 }

@@ -1,4 +1,4 @@
-import { BlockList, isIPv6 } from 'node:net';
+import { Networks, readNetwork } from '../../lib/index.ts';
 import type { QuotaScope } from '../records/quota-record.ts';
 
 /** The client and the path of a request. Functions are expensive, and run only if a quota needs them. */
@@ -15,7 +15,7 @@ export interface Requester {
 
 interface WeighedQuota<Quota> {
   readonly quota: Quota;
-  readonly network: BlockList | undefined;
+  readonly network: Networks | undefined;
   /** The quota's precedence, which is higher for a more specific one. */
   readonly weight: number;
 }
@@ -70,31 +70,21 @@ function fits<Quota extends QuotaScope>(
   requester: Requester,
 ): boolean {
   if (!quota.inheritable && quota.namespace !== requester.namespace) return false;
-  if (network !== undefined && !isWithin(network, requester.address)) return false;
+  if (network !== undefined && !network.has(requester.address)) return false;
   if (quota.role !== '' && quota.role !== requester.role()) return false;
   return quota.identity === '' || requester.identities().includes(quota.identity);
 }
 
 /** An identity is more specific than an address, an address more than a role, and a role more than any path. */
 function weightOf({ identity, address, role, path }: QuotaScope): number {
-  const bits = address === '' ? 0 : 1 + Number(address.split('/')[1] ?? 128);
+  const bits = address === '' ? 0 : 129 - (readNetwork(address)?.hostBits ?? 0);
   const length = Math.min(path.length * 2 + (path.endsWith('*') ? 0 : 1), 0xffff);
   return (
     (Number(identity !== '') * 512 + bits) * 0x2_0000 + Number(role !== '') * 0x1_0000 + length
   );
 }
 
-/** Parses the network of a quota. @param address has passed `checkNetwork`. */
-function networkOf(address: string): BlockList | undefined {
-  if (address === '') return undefined;
-  const [host = '', bits] = address.split('/');
-  const list = new BlockList();
-  const family = isIPv6(host) ? 'ipv6' : 'ipv4';
-  list.addSubnet(host, bits === undefined ? (family === 'ipv6' ? 128 : 32) : Number(bits), family);
-  return list;
-}
-
-function isWithin(network: BlockList, address: string): boolean {
-  const plain = address.replace(/^::ffff:(?=\d+\.)/i, '');
-  return network.check(plain, isIPv6(plain) ? 'ipv6' : 'ipv4');
+/** A stored address may have more text behind its prefix. */
+function networkOf(address: string): Networks | undefined {
+  return address === '' ? undefined : new Networks([address.split('/', 2).join('/')]);
 }

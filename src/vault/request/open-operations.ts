@@ -1,4 +1,4 @@
-import { hasCode, invariant, type Payload } from '../../lib/index.ts';
+import { addressOfPeer, hasCode, invariant, isLoopback, type Payload } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { CallContext } from '../plugin/operations/contexts.ts';
 import { neededCapability, type Operation } from '../plugin/operations/define-operation.ts';
@@ -71,7 +71,8 @@ function isTrusted(
   try {
     records.barrier();
   } catch (error) {
-    if (!hasCode(error, 'cluster.restoring')) return isLoopback(request.remoteAddress);
+    if (!hasCode(error, 'cluster.restoring'))
+      return isLoopback(addressOfPeer(request.remoteAddress));
     // A token cannot be checked during a restore. Its holder must retry, or would take hidden slots for none.
     if (request.token) throw error;
     return false;
@@ -84,8 +85,4 @@ function isTrusted(
     sudo: false,
     parameters: () => ({}),
   });
-}
-
-function isLoopback(peer: string): boolean {
-  return /^(::ffff:)?127\.|^::1:\d+$/.test(peer);
 }

@@ -28,12 +28,7 @@ export function commonNetworks(
 }
 
 function coveredBy(networks: readonly string[], others: readonly string[]): readonly string[] {
-  const prefixOf = (network: string) => Number(network.split('/')[1] ?? 128);
-  return networks.filter((network) => {
-    if (others.includes(network)) return true;
-    const wider = others.filter((other) => prefixOf(other) <= prefixOf(network));
-    return listOf(wider).has(network.split('/')[0] ?? '');
-  });
+  return networks.filter((network) => others.includes(network) || listOf(others).covers(network));
 }
 
 function listOf(networks: readonly string[]): Networks {

@@ -1,6 +1,5 @@
-import { isIP } from 'node:net';
 import { resolve } from 'node:path';
-import { splitAddress } from '../../../lib/index.ts';
+import { splitAddress, withBrackets } from '../../../lib/index.ts';
 import type { NodeConfigInput } from '../../../server/config/index.ts';
 import { refused, type Settings } from './settings.ts';
 
@@ -53,7 +52,7 @@ export function listenerOf(settings: Settings, notes: string[]): Listener {
       ...forwardedForOf(settings),
       ...proxyProtocolOf(settings),
     },
-    peerListen: whole(settings.text('cluster_address') ?? `${bracketed(host)}:${port + 1}`),
+    peerListen: whole(settings.text('cluster_address') ?? `${withBrackets(host)}:${port + 1}`),
     requestBytesMax:
       bytes === undefined || bytes <= 0 ? undefined : Math.min(bytes, REQUEST_BYTES_MAX),
   };
@@ -112,8 +111,4 @@ function whole(address: string): string {
       `the address ${address} is a template, which is not supported: use a literal address`,
     );
   return address.startsWith(':') ? `0.0.0.0${address}` : address;
-}
-
-export function bracketed(host: string): string {
-  return isIP(host) === 6 ? `[${host}]` : host;
 }

@@ -1,12 +1,11 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
-import { splitAddress } from '../../../lib/index.ts';
+import { splitAddress, withBrackets } from '../../../lib/index.ts';
 import type { NodeConfigInput } from '../../../server/config/index.ts';
 import { deviceFolders, isForTestSuites, LOG_FOLDERS } from '../../requests/own-machine.ts';
 import { auditOf } from './audit-log.ts';
 import { lifeTimesOf } from './life-times.ts';
-import { bracketed } from './listener.ts';
 import { listenersOf } from './listeners.ts';
 import { logLevelOf } from './log-level.ts';
 import { refused, type Settings } from './settings.ts';
@@ -165,7 +164,7 @@ function advertised(configured: string | undefined, listen: string): string {
   const { host, port } = splitAddress(listen);
   if (configured === undefined) {
     const isAll = host === '0.0.0.0' || /^[:0]+$/.test(host);
-    return isAll ? `${bracketed(ownAddress())}:${port}` : listen;
+    return isAll ? `${withBrackets(ownAddress())}:${port}` : listen;
   }
   if (!URL.canParse(configured))
     throw refused(`${configured} is not a valid address: use https://HOST:PORT`);

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
+import { withoutBrackets } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { Certificates } from '../certificates.ts';
 import { joinConnections } from './join-connections.ts';
@@ -42,7 +43,7 @@ export async function openTunnel(
   const isSecure = (await firstByte(program)) === TLS_HANDSHAKE;
   const origin = { isSecure, host, port };
   if (!isSecure) return { origin, socket: program, refusal: undefined };
-  const name = host.replace(/^\[(.*)\]$/, '$1');
+  const name = withoutBrackets(host);
   const socket = new TLSSocket(program, {
     isServer: true,
     ALPNProtocols: ['http/1.1'],

@@ -1,5 +1,4 @@
-import { isIP } from 'node:net';
-import { DAY_MS, invalidRequest } from '../../../lib/index.ts';
+import { DAY_MS, invalidRequest, readAddress } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
@@ -174,6 +173,6 @@ function checkServer(settings: MessageOf<typeof serverFields>, tlsMaxVersion: st
     );
   if (!settings.serverHostnames.every((name) => /^(\*\.)?[\w.-]{1,253}$/.test(name)))
     throw invalidRequest('Invalid request: "server_hostnames" must be DNS names, without ports');
-  if (settings.serverIps.some((address) => isIP(address) === 0 || address.includes('%')))
+  if (settings.serverIps.some((address) => readAddress(address) === undefined))
     throw invalidRequest('Invalid request: "server_ips" must be IP addresses');
 }

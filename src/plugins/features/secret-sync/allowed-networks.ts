@@ -1,5 +1,4 @@
-import { isIP } from 'node:net';
-import { isNetwork, Networks, type Reach } from '../../../lib/index.ts';
+import { Networks, type Reach, readNetwork } from '../../../lib/index.ts';
 import { egressAgent } from '../../../outbound/egress/index.ts';
 import { StoreFailure } from './store-requests.ts';
 import type { Connection, ConnectionField } from './sync-store.ts';
@@ -16,11 +15,10 @@ export const networkFields: readonly ConnectionField[] = [
 export function faultOfNetworks(connection: Connection, address: string): string | undefined {
   const { allowedIpv4Addresses, allowedIpv6Addresses } = connection;
   const allowedPorts = connection.allowedPorts.map(Number);
-  const isOf = (version: number) => (network: string) =>
-    isNetwork(network) && isIP(network.split('/')[0] ?? '') === version;
-  if (!allowedIpv4Addresses.every(isOf(4)))
+  const isOf = (family: string) => (network: string) => readNetwork(network)?.family === family;
+  if (!allowedIpv4Addresses.every(isOf('ipv4')))
     return 'allowed_ipv4_addresses must contain networks such as 192.0.2.0/24';
-  if (!allowedIpv6Addresses.every(isOf(6)))
+  if (!allowedIpv6Addresses.every(isOf('ipv6')))
     return 'allowed_ipv6_addresses must contain networks such as 2001:db8::/32';
   if (!allowedPorts.every((port) => Number.isInteger(port) && port >= 1 && port <= 65_535))
     return 'allowed_ports must contain numbers from 1 to 65535';

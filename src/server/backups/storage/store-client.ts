@@ -11,6 +11,7 @@ import {
   type TrustedCa,
   waitingClock,
   whyNoResponse,
+  withoutBrackets,
 } from '../../../lib/index.ts';
 import { xmlTexts } from '../../../outbound/aws/index.ts';
 import { egressAgent } from '../../../outbound/egress/index.ts';
@@ -155,7 +156,7 @@ export class StoreClient implements Disposable {
       const call = send({
         protocol: origin.protocol,
         // An IPv6 address without its brackets.
-        hostname: origin.hostname.replace(/^\[|\]$/g, ''),
+        hostname: withoutBrackets(origin.hostname),
         port: origin.port,
         method,
         path,

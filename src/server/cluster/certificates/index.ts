@@ -24,7 +24,6 @@ export {
   hostOf,
   hostsInAltNames,
   identityInAltNames,
-  isLoopback,
   NODE_SERVER_NAME,
   type NodeIdentity,
   namesForHosts,

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { StrongroomError, splitAddress } from '../../../lib/index.ts';
+import { canonicalAddress, isLoopback, StrongroomError, splitAddress } from '../../../lib/index.ts';
 
 /**
  * The server name that nodes send in TLS on the API port, because clients may see another certificate there. It is not
@@ -87,11 +87,6 @@ export function hostOf(address: string): string {
 
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'] as const;
 
-/** Whether a host name always means the local machine. */
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
-}
-
 /** The names for a certificate that is used at these addresses (`host:port`). */
 export function hostNamesOf(addresses: readonly string[]): HostNames {
   return namesForHosts(addresses.map(hostOf));
@@ -113,11 +108,6 @@ export function hostsInAltNames(altNames: string | undefined): readonly string[]
   return altNames.split(', ').flatMap((entry) => {
     const [, kind, host = ''] = /^(DNS|IP Address):(.*)$/.exec(entry) ?? [];
     if (kind === undefined) return [];
-    return [kind === 'DNS' ? host.toLowerCase() : plainIp(host)];
+    return [kind === 'DNS' ? host.toLowerCase() : canonicalAddress(host)];
   });
-}
-
-/** Shortens an IPv6 address, which Node writes in full in certificates: `0:0:0:0:0:0:0:1`. */
-function plainIp(ip: string): string {
-  return isIP(ip) === 6 ? new URL(`http://[${ip}]`).hostname.slice(1, -1) : ip;
 }

@@ -1,6 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import { connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
-import { type Cancellation, errorMessage, StrongroomError } from '../../../lib/index.ts';
+import {
+  type Cancellation,
+  errorMessage,
+  StrongroomError,
+  splitAddress,
+} from '../../../lib/index.ts';
 import { NODE_SERVER_NAME } from './names.ts';
 
 const CHAIN_MAX = 4;
@@ -76,9 +81,7 @@ export async function chainOf(
   signal: Cancellation,
 ): Promise<readonly X509Certificate[]> {
   signal.throwIfAborted();
-  const at = address.lastIndexOf(':');
-  const host = address.slice(0, at).replace(/^\[(.*)\]$/, '$1');
-  const port = Number(address.slice(at + 1));
+  const { host, port } = splitAddress(address);
   const socket = connect({
     host,
     port,

@@ -1,7 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { chainOf, hostOf, isLoopback } from '../../cluster/certificates/index.ts';
+import { canonicalAddress, isLoopback } from '../../../lib/index.ts';
+import { chainOf, hostOf } from '../../cluster/certificates/index.ts';
 import type { Members } from '../../cluster/records/members.ts';
 
 const LOOKUP_MS = 2_000;
@@ -66,7 +67,7 @@ export async function hostsWithoutRight(
 
 /** The IP address in `host:port`. An IPv4 address that is written as IPv6 is converted back. */
 export function ipOf(remoteAddress: string): string {
-  return hostOf(remoteAddress).replace(/^::ffff:/, '');
+  return canonicalAddress(hostOf(remoteAddress));
 }
 
 export function hostsOfOthers(members: Members, node: number): ReadonlySet<string> {

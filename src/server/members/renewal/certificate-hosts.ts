@@ -1,4 +1,5 @@
-import { describeCertificate, hostNamesOf, isLoopback } from '../../cluster/certificates/index.ts';
+import { isLoopback } from '../../../lib/index.ts';
+import { describeCertificate, hostNamesOf } from '../../cluster/certificates/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import { grantedHosts } from '../../cluster/records/members.ts';
 

@@ -1,6 +1,6 @@
 import { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { whyNoResponse } from '../../../../lib/index.ts';
+import { whyNoResponse, withBrackets } from '../../../../lib/index.ts';
 import { serverUnreachable } from '../../../account-rotation/index.ts';
 import type { TxtRecord } from '../records.ts';
 import type { ZoneContext } from './provider.ts';
@@ -76,7 +76,7 @@ async function has(c: ZoneContext, server: string, { name, value }: TxtRecord): 
     throw failed(error);
   });
   const resolver = new Resolver(QUERY);
-  resolver.setServers([`${isIP(host) === 6 ? `[${host}]` : host}:${port}`]);
+  resolver.setServers([`${withBrackets(host)}:${port}`]);
   try {
     return (await resolver.resolveTxt(name)).some((parts) => parts.join('') === value);
   } catch (error) {

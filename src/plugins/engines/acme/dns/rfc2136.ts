@@ -1,7 +1,7 @@
 /** Dynamic updates (RFC 2136) over TCP, signed with TSIG (RFC 8945). */
 import { createHmac, randomInt, timingSafeEqual } from 'node:crypto';
 import { connect } from 'node:net';
-import { whyNoResponse } from '../../../../lib/index.ts';
+import { canonicalHost, whyNoResponse } from '../../../../lib/index.ts';
 import { serverRefused, serverUnreachable } from '../../../account-rotation/index.ts';
 import type { TxtRecord, Zone } from '../records.ts';
 import { dnsAddress, reachable } from './nameservers.ts';
@@ -57,7 +57,7 @@ const words = (...numbers: readonly number[]) =>
 const counted = (bytes: Uint8Array) => Buffer.concat([words(bytes.length), bytes]);
 const shortText = (text: string) => Buffer.concat([Buffer.of(text.length), Buffer.from(text)]);
 const wireName = (name: string) =>
-  Buffer.concat(`${name.toLowerCase().replace(/\.$/, '')}.`.split('.').map(shortText));
+  Buffer.concat(`${canonicalHost(name)}.`.split('.').map(shortText));
 
 /** A message that adds one record (2.5.1) or deletes it (2.5.4). */
 function update(zone: string, { name, value }: TxtRecord, isWanted: boolean): Buffer {

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { withoutBrackets } from '../../../../lib/index.ts';
 import {
   changedFields,
   type MessageOf,
@@ -133,5 +134,5 @@ function requireFitting(at: ReadIn, config: AcmeConfig): void {
 
 function isServer(text: string): boolean {
   const [, host = '', port = ''] = /^(.+):(\d{1,5})$/.exec(text) ?? [];
-  return isIP(host.replace(/^\[(.*)\]$/, '$1')) !== 0 && Number(port) > 0 && Number(port) < 65_536;
+  return isIP(withoutBrackets(host)) !== 0 && Number(port) > 0 && Number(port) < 65_536;
 }

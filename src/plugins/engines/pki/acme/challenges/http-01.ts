@@ -1,7 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
-import { readBody, utf8Text } from '../../../../../lib/index.ts';
+import { readBody, utf8Text, withBrackets, withoutBrackets } from '../../../../../lib/index.ts';
 import { AcmeProblem } from '../problem.ts';
 import type { Challenged, ChallengeLimits } from './challenged.ts';
 
@@ -12,7 +12,7 @@ const BODY_BYTES_MAX = 1_024;
 export async function checkHttp(request: Challenged, reach: ChallengeLimits): Promise<void> {
   const { httpPort } = reach.outside;
   const { value } = request.identifier;
-  const host = isIP(value) === 6 ? `[${value}]` : value;
+  const host = withBrackets(value);
   let url = new URL(`http://${host}:${httpPort}/.well-known/acme-challenge/${request.token}`);
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
     const { body, location } = await fetchFrom(url, request.dnsResolver, reach);
@@ -48,11 +48,7 @@ function redirected(from: URL, location: string, { outside }: ChallengeLimits): 
 }
 
 async function fetchFrom(url: URL, resolver: string, { outside, signal }: ChallengeLimits) {
-  const address = await outside.addressOf(
-    url.hostname.replace(/^\[(.*)\]$/, '$1'),
-    resolver,
-    signal,
-  );
+  const address = await outside.addressOf(withoutBrackets(url.hostname), resolver, signal);
   const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
   return await new Promise<{ readonly body: string; readonly location: string | undefined }>(
     (resolve, reject) => {
