@@ -271,9 +271,11 @@ export function isForbidden(
   sent: SpelledCase['requests'][number],
 ): boolean {
   if (kind === 'denied') return sent.isListed;
+  // These signing requests have a common name that no rule lists.
+  if (field === 'common_name' && sent.way.startsWith('names of')) return true;
   const isOtherField =
     field === 'common_name'
-      ? /names/.test(sent.way)
+      ? sent.way === 'alt_names'
       : field === 'alt_names' && /common_name|subject/.test(sent.way);
   return !sent.isListed && !isOtherField;
 }

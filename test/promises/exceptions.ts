@@ -36,6 +36,11 @@ const CLIENT_INTERNALS = [
 export const BREAKS: readonly Break[] = [
   {
     after: '3dad9d2c0',
+    step: 'A `deny` with `+` also refuses the listing of that name',
+    what: /^upgraded .*\/\+" \{ capabilities = \["deny"\].* \| LIST \S+ \| status was \d+, is 403$/,
+  },
+  {
+    after: '3dad9d2c0',
     step: 'Restores carry forward',
     what: /^line \d+: strongroom operator snapshot restore \S+ --dry-run\n.*\nKeys that are carried forward:/s,
   },

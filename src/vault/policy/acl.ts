@@ -344,11 +344,18 @@ export class Acl {
       this.#findExact(path) ??
       (bare === undefined ? undefined : this.#findExact(bare)) ??
       (this.#globs.length === 0 ? undefined : this.#findGlob(path, bare)) ??
-      this.#findBest(path) ??
-      (bare === undefined ? undefined : this.#findBest(bare));
+      (bare === undefined ? this.#findBest(path) : this.#findForFolder(path, bare));
     if (this.#openMounts.length === 0) return written;
     const meant = this.#findMeant(path, written);
     return meant ?? (bare === undefined ? undefined : this.#findMeant(bare, written)) ?? written;
+  }
+
+  /** The rule that matches "a/" decides about its listing, unless a more specific one denies "a". */
+  #findForFolder(folder: string, bare: string): Grant | undefined {
+    const own = this.#findBest(folder);
+    const ofName = this.#findBest(bare);
+    if (own === undefined || ofName === undefined) return own ?? ofName;
+    return ofName.capabilities.has('deny') && byPriority(ofName.path, own.path) < 0 ? ofName : own;
   }
 
   /** Finds a denial that would take precedence over `written` if it had the form that the path's mount needs. */

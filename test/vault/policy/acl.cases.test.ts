@@ -193,6 +193,15 @@ describe('rules of policies', () => {
     );
   });
 
+  it('that deny a name with "+" also deny its listing, unless the rule for the folder is more specific', () => {
+    const denial = 'path "kv/+/private" { capabilities = ["deny"] }';
+    const listing = (path: string) =>
+      Acl.of([parsePolicy(`${denial} path "${path}" { capabilities = ["list"] }`)]).capabilities(
+        'kv/a/private/',
+      );
+    expect(['kv/*', 'kv/a/*'].map(listing)).toEqual([['deny'], ['list']]);
+  });
+
   it('for a folder count for its listing too, however that is written', () => {
     const acl = Acl.of([
       [

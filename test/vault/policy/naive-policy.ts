@@ -38,7 +38,9 @@ export function naivelyAllowed(all: readonly Stanza[], facts: Facts, asked: Ques
     return false;
   const filled = known.map((one) => ({ ...one, path: fill(one.path, facts) }));
   const paths = filled.map(({ path }) => path);
-  const winner = winnerOf(paths, candidates);
+  const winner = winnerOf(paths, candidates, (path) =>
+    isDenied(filled.filter((one) => one.path === path)),
+  );
   const said = filled.filter(({ path }) => path === winner);
   return (
     said.some(({ capabilities }) => capabilities.includes(asked.capability)) &&
@@ -72,19 +74,26 @@ function couldBe({ path }: Stanza, facts: Facts, at: string): boolean {
   return matcher(filled.join('')).test(at);
 }
 
-function winnerOf(paths: readonly string[], candidates: readonly string[]): string | undefined {
+function winnerOf(
+  paths: readonly string[],
+  candidates: readonly string[],
+  denies: (path: string) => boolean,
+): string | undefined {
   for (const at of candidates) if (paths.includes(at) && isExact(at)) return at;
-  for (const at of candidates) {
-    const matching = paths.filter((one) => !isExact(one) && matcher(one).test(at));
-    if (matching.length > 0) return matching.reduce((a, b) => (beats(a, b) ? a : b));
-  }
-  return undefined;
+  const [own, ofName] = candidates.map((at) => bestWildcard(paths, at));
+  if (own === undefined || ofName === undefined) return own ?? ofName;
+  return denies(ofName) && beats(ofName, own) ? ofName : own;
+}
+
+export function bestWildcard(paths: readonly string[], at: string): string | undefined {
+  const matching = paths.filter((one) => !isExact(one) && matcher(one).test(at));
+  return matching.length === 0 ? undefined : matching.reduce((a, b) => (beats(a, b) ? a : b));
 }
 
 const isExact = (rule: string) => !rule.endsWith('*') && !rule.split('/').includes('+');
 
 /** "?" matches an unknown part of one segment. */
-function matcher(rule: string): RegExp {
+export function matcher(rule: string): RegExp {
   const body = rule.replace(/\*$/, '').split('/');
   const parts = body.map((part) => (part === '+' ? '[^/]*' : part.replaceAll('?', '[^/]*')));
   return new RegExp(`^${parts.join('/')}${rule.endsWith('*') ? '.*' : ''}$`);
