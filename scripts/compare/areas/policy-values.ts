@@ -36,14 +36,16 @@ export const area = defineArea<SpelledCase>({
         direction === 'we allow' && input.kind === 'allowed' && about.isListed,
     },
     {
-      request: 'A signing request with an allowed name in another spelling',
-      vault: 'allowed, like any other name',
-      ours: '403 if the certificate would differ',
-      why: 'programs that read the certificate may take it for another name',
+      request:
+        'An allowed value in another spelling, in a signing request or behind an item that a glob allows',
+      vault: 'allowed, like any other value',
+      ours: '403 if the result would differ',
+      why: 'other programs may take it for another value',
       matches: ({ direction, input, about }) =>
         direction === 'we refuse' &&
         input.kind === 'allowed' &&
-        about.way.endsWith('CSR') &&
+        about.isListed &&
+        /CSR$|^last of a text$/.test(about.way) &&
         about.text !== input.listed,
     },
   ],

@@ -5,7 +5,7 @@ import { Acl } from '../../../src/vault/policy/acl.ts';
 import { parsePolicy } from '../../../src/vault/policy/index.ts';
 import type { PolicyRule } from '../../../src/vault/policy/policy-rule.ts';
 import { cases } from '../../harness/all-cases.ts';
-import { beats } from './naive-policy.ts';
+import { winnerOf } from './naive-policy.ts';
 
 const segment = fc.constantFrom('a', 'b', 'ab', 'c');
 const plain = fc.array(segment, { minLength: 1, maxLength: 4 }).map((all) => all.join('/'));
@@ -27,33 +27,12 @@ const asked = fc.tuple(plain, fc.constantFrom('', '/')).map(([path, end]) => pat
 
 /** The rules of Vault's documentation, implemented literally and one by one. */
 function naive(all: readonly PolicyRule[], path: string, wanted: Capability): boolean {
-  const winner = decide(all, path, wanted === 'list');
-  if (winner === undefined) return false;
-  const said = new Set(all.filter((one) => one.path === winner).flatMap((one) => one.capabilities));
-  return said.has(wanted) && !said.has('deny');
-}
-
-function decide(all: readonly PolicyRule[], path: string, isList: boolean): string | undefined {
-  const paths = [...new Set(all.map((one) => one.path))];
-  const isExact = (rule: string) => !rule.endsWith('*') && !rule.split('/').includes('+');
-  const bare = isList && path.endsWith('/') ? path.slice(0, -1) : path;
-  for (const candidate of [path, bare]) {
-    if (paths.some((one) => one === candidate && isExact(one))) return candidate;
-  }
-  for (const candidate of [path, bare]) {
-    const matching = paths.filter((one) => !isExact(one) && regex(one).test(candidate));
-    if (matching.length > 0) return matching.reduce((a, b) => (beats(a, b) ? a : b));
-  }
-  return undefined;
-}
-
-function regex(rule: string): RegExp {
-  const isGlob = rule.endsWith('*');
-  const body = (isGlob ? rule.slice(0, -1) : rule)
-    .split('/')
-    .map((part) => (part === '+' ? '[^/]*' : part))
-    .join('/');
-  return new RegExp(`^${body}${isGlob ? '.*' : ''}$`);
+  const saidAt = (at?: string) =>
+    all.filter((one) => one.path === at).flatMap((one) => one.capabilities);
+  const candidates = wanted === 'list' ? [path, path.replace(/\/$/, '')] : [path];
+  const paths = all.map((one) => one.path);
+  const said = saidAt(winnerOf(paths, candidates, (at) => saidAt(at).includes('deny')));
+  return said.includes(wanted) && !said.includes('deny');
 }
 
 const may = (acl: Acl, path: string, wanted: Capability, parameters: object = {}) =>

@@ -74,7 +74,7 @@ function couldBe({ path }: Stanza, facts: Facts, at: string): boolean {
   return matcher(filled.join('')).test(at);
 }
 
-function winnerOf(
+export function winnerOf(
   paths: readonly string[],
   candidates: readonly string[],
   denies: (path: string) => boolean,
