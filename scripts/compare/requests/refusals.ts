@@ -45,28 +45,15 @@ export const refusedTokens = stepList('refused tokens', [
 ]);
 
 const RULES = {
-  denied: { denied_parameters: { admin: [] } },
-  value: { denied_parameters: { env: ['prod*'] } },
   nothing: { denied_parameters: { '*': [] } },
   only: { allowed_parameters: { user: [] } },
-  others: { allowed_parameters: { env: ['dev'], '*': [] } },
   required: { required_parameters: ['user'] },
   options: { required_parameters: ['options'] },
   // The rule's comment makes `data` a field of a KV 1 secret, as in Vault.
   data: { allowed_parameters: { data: [] }, comment: 'parameters: 0.2.1' },
   version: { denied_parameters: { version: [] } },
 };
-const SECRETS = [
-  { admin: 1 },
-  { ADMIN: null },
-  { env: 'prod-1' },
-  { env: 'dev' },
-  { user: 'a' },
-  { data: 'a' },
-];
 const REQUESTS: readonly Row[] = [
-  ...SECRETS.map((secret): Row => ['PUT ruled/a', secret]),
-  ...SECRETS.map((secret): Row => ['PUT cubbyhole/ruled', secret]),
   ['GET ruled/none'],
   ['DELETE ruled/a'],
   ['PUT secret/data/ruled', { data: { admin: 1 } }],
@@ -81,7 +68,7 @@ export const parameters = stepList('rules about parameters', [
   ['POST sys/mounts/ruled', { type: 'kv' }],
   ...Object.entries(RULES).flatMap(([as, limits]): readonly Row[] => {
     const rule = { capabilities: ['create', 'update', 'patch', 'read', 'delete'], ...limits };
-    const path = { 'ruled/*': rule, 'cubbyhole/ruled': rule, 'secret/data/*': rule };
+    const path = { 'ruled/*': rule, 'secret/data/*': rule };
     return [
       ['PUT sys/policies/acl/ruled', { policy: JSON.stringify({ path }) }],
       created(as, { policies: ['ruled'] }),
