@@ -17,7 +17,7 @@ export function escapedHtml(text: string): string {
 
 export function escapedScript(text: string): string {
   return text.replace(/[\\'"<>&=\p{C}\p{Z}]/gu, (character) => {
-    if (character === ' ') return character;
+    if (character === ' ' || character === '\u007f') return character;
     if (character === '\\' || character === "'" || character === '"') return `\\${character}`;
     return `\\u${(character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}`;
   });

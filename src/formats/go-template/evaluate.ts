@@ -158,6 +158,8 @@ export class Evaluation {
     const scope = emptyScope(context.scope);
     const value = this.#pipe({ ...pipe, variables: [] }, { ...context, scope });
     const [first, second] = pipe.variables;
+    if (typeof value === 'bigint' && second !== undefined)
+      throw this.#error('range over a number takes one variable');
     let isEmpty = true;
     for (const [key, item] of this.#items(orNil(value))) {
       isEmpty = false;
@@ -271,7 +273,7 @@ export class Evaluation {
             ? found.methods
             : undefined;
       const method = methods?.get(name);
-      isField = found instanceof GoStruct;
+      isField = found instanceof GoStruct && method === undefined;
       if (method !== undefined) {
         const values = isLast ? args.map((argument) => orNil(argument())) : [];
         found = this.#run(`${before()}.${name}`, () => method.call(values));

@@ -33,11 +33,11 @@ type ArgumentsOf<Takes extends readonly Parameter[]> = Takes extends readonly [
 
 /** A function that a template can call. It checks the number and types of its arguments first. */
 export class GoFunction implements Callable {
-  readonly #takes: readonly { readonly kind: Kind; readonly mark: '' | '?' | '...' }[];
+  readonly takes: readonly { readonly kind: Kind; readonly mark: '' | '?' | '...' }[];
   readonly #run: (...values: never[]) => Value;
 
   constructor(takes: readonly Parameter[], run: (...values: never[]) => Value) {
-    this.#takes = takes.map((parameter) => {
+    this.takes = takes.map((parameter) => {
       const [, kind, mark] = /^(\w+)(\?|\.\.\.)?$/.exec(parameter) ?? [];
       return { kind: kind as Kind, mark: (mark ?? '') as '' | '?' | '...' };
     });
@@ -46,7 +46,7 @@ export class GoFunction implements Callable {
 
   /** @throws TypeError, RangeError with a message that contains no values. */
   call(values: readonly Value[]): Value {
-    const takes = this.#takes;
+    const { takes } = this;
     const last = takes.at(-1);
     const least = takes.filter(({ mark }) => mark === '').length;
     const most = last?.mark === '...' ? Number.POSITIVE_INFINITY : takes.length;

@@ -74,9 +74,17 @@ export function formatted(format: string, values: readonly Value[]): string {
 
 function formOf(value: Value, form: Form): string {
   const { verb, flags } = form;
-  if (verb === 'T') return padded(typeName(value), form);
-  if (verb === 'v' && flags.includes('#'))
-    return padded(value === undefined ? '<nil>' : sourceOf(value), form);
+  if (verb === 'T' && value === undefined) return padded('<nil>', form);
+  if (verb === 'T') return formOfText(typeName(value), { ...form, verb: 's' });
+  if (verb !== 'v') return formOfValue(value, form);
+  // With "v", these flags choose a notation instead of a sign or a prefix.
+  const plain = { ...form, flags: flags.replace(/[+#]/g, '') };
+  const isSource = flags.includes('#') && value !== undefined;
+  return isSource ? sourceOf(value, plain) : formOfValue(value, plain);
+}
+
+function formOfValue(value: Value, form: Form): string {
+  const { verb } = form;
   switch (typeof value) {
     case 'undefined':
       return verb === 'v' ? padded('<nil>', form) : `%!${verb}(<nil>)`;
@@ -174,6 +182,8 @@ function formOfCharacter(value: bigint, form: Form): string {
 function formOfFloat(value: number, form: Form): string {
   const { verb, flags, width, precision } = form;
   const kind = verb === 'v' ? 'g' : verb.toLowerCase();
+  if (kind === 'b' || kind === 'x')
+    throw new TypeError(`%${verb} takes no fractions: convert the number`);
   if (kind !== 'f' && kind !== 'e' && kind !== 'g') return unfit(value, form);
   const sign = isNegative(value) ? '-' : flags.includes('+') ? '+' : flags.includes(' ') ? ' ' : '';
   if (!Number.isFinite(value)) {
@@ -182,10 +192,20 @@ function formOfFloat(value: number, form: Form): string {
     return padded(signed, { ...form, flags: flags.replaceAll('0', '') });
   }
   const usual = kind === 'g' ? -1 : 6;
-  const digits = formattedFloat(Math.abs(value), kind, precision < 0 ? usual : precision);
+  const short = formattedFloat(Math.abs(value), kind, precision < 0 ? usual : precision);
+  const significant = kind !== 'g' ? 0 : precision < 0 ? 6 : precision;
+  const digits = flags.includes('#') ? withPoint(short, significant) : short;
   const isFilled = flags.includes('0') && !flags.includes('-');
   const text = sign + digits.padStart(isFilled ? width - sign.length : 0, '0');
   return padded(verb === 'E' || verb === 'G' ? text.toUpperCase() : text, form);
+}
+
+/** Adds the decimal point and the trailing zeros that "#" asks for. */
+function withPoint(text: string, significant: number): string {
+  const [mantissa = '', exponent = ''] = text.split(/(?=e)/);
+  const count = mantissa === '0' ? 1 : mantissa.replace('.', '').replace(/^0+/, '').length;
+  const zeros = '0'.repeat(Math.max(0, significant - count));
+  return mantissa + (mantissa.includes('.') ? '' : '.') + zeros + exponent;
 }
 
 function padded(text: string, { flags, width }: Form): string {
@@ -196,7 +216,8 @@ function padded(text: string, { flags, width }: Form): string {
 }
 
 function unfit(value: Value, form: Form): string {
-  return `%!${form.verb}(${typeName(value)}=${formOf(value, { ...form, verb: 'v' })})`;
+  const text = formOfValue(value, { ...form, verb: 'v' });
+  return `%!${form.verb}(${typeName(value)}=${text})`;
 }
 
 export function typeName(value: Value): string {
@@ -224,12 +245,13 @@ function objectName(value: Value & object): string {
 }
 
 /** `%#v`: formats a value as Go source code. */
-function sourceOf(value: Value): string {
+function sourceOf(value: Value, form: Form): string {
+  const inside = (item: Value) => sourceOf(item, form);
   if (value === undefined) return 'interface {}(nil)';
-  if (typeof value === 'string') return quotedText(value, false);
-  if (value instanceof Numeral) return quotedText(value.text, false);
-  if (isList(value)) return `[]interface {}{${value.map(sourceOf).join(', ')}}`;
-  if (!(value instanceof GoMap)) return printed(value);
-  const entries = value.sorted().map(([name, one]) => `${sourceOf(name)}:${sourceOf(one)}`);
+  if (typeof value === 'string' || value instanceof Numeral)
+    return formOfValue(value, { ...form, verb: 'q' });
+  if (isList(value)) return `[]interface {}{${value.map(inside).join(', ')}}`;
+  if (!(value instanceof GoMap)) return formOfValue(value, form);
+  const entries = value.sorted().map(([name, one]) => `${inside(name)}:${inside(one)}`);
   return `map[string]interface {}{${entries.join(', ')}}`;
 }

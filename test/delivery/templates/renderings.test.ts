@@ -10,3 +10,15 @@ describe.each(Object.entries(renderings))('%s', (_, cases) => {
     expect('bytes' in result && result.bytes.toString()).toBe(expected);
   });
 });
+
+test.each([
+  ['sprig_substr 3 1 "abc"', 'out of range'],
+  ['sprig_urlParse "postgres://app:pa/ss@db/shop"', 'not a valid URL'],
+  ['base64Decode "ab-_"', 'not valid Base64'],
+  ['parseYAML "a\\x01"', 'control character'],
+  ['printf "%x" 0.5', 'takes no fractions'],
+  ['range $a, $b := 2 }}{{ end', 'takes one variable'],
+])('%s fails instead of writing a wrong text', (action, why) => {
+  const template = new ConsulTemplate(`{{ ${action} }}`, { env: {} });
+  expect(() => template.render(() => undefined)).toThrow(why);
+});

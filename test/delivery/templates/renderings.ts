@@ -39,6 +39,21 @@ export const renderings: Readonly<Record<string, readonly (readonly [string, str
     ['{{ lt 1 2 }}{{ le "b" "a" }}{{ eq .user "x" "ana" }}', 'truefalsetrue'],
     ['{{ . | len }} {{ .none }} {{ .missing }}', '13 <no value> <no value>'],
   ],
+  'edge cases': [
+    ['{{ scratch.Get "a" }} {{ js "\\x7f" | len }}', '<no value> 1'],
+    ['{{ printf "%+v|%#g|%#.2v|%#d|%.2T" 1 2.5 "abc" "a" 1 }}', '1|2.50000|"ab"|%!d(string=a)|in'],
+    [
+      '{{ sprig_mergeOverwrite (sprig_dict "tls" true) (sprig_dict "tls" false) }}{{ sprig_merge sprig_dict (sprig_dict "a" .none) }}',
+      'map[tls:false]map[]',
+    ],
+    ['{{ sprig_camelcase "DB_HOST" }} {{ sprig_snakecase "İd+HTTP2xx" }}', 'DbHost id_+_http_2xx'],
+    [
+      '{{ sprig_int "1_000" }} {{ sprig_float64 "Inf" }} {{ sprig_duration "010" }}',
+      '1000 +Inf 10s',
+    ],
+    ['{{ sprig_urlJoin (sprig_dict "host" "h" "path" "/a?b#c") }}', '//h/a%3Fb%23c'],
+    ['{{ parseYAML "a\\r" }} {{ toYAML "\\ufeffa" }}', 'a "\\uFEFF\\x61"'],
+  ],
   printing: [
     ['{{ .port }} {{ .ratio }} {{ .big }}', '5432 1.10 12345678901234567890'],
     ['{{ .hosts }} {{ .limits }}', '[a b] map[a:map[b:true] z:1]'],

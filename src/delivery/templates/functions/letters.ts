@@ -24,7 +24,7 @@ export function upper(text: string): string {
 }
 
 export function lower(text: string): string {
-  return changed(text, (letter) => letter.toLowerCase());
+  return changed(text, (letter) => (letter === 'İ' ? 'i' : letter.toLowerCase()));
 }
 
 function changed(text: string, change: (letter: string) => string): string {
@@ -36,9 +36,12 @@ function changed(text: string, change: (letter: string) => string): string {
 
 /** Capitalizes the first letter of each word, and leaves the others as they are. */
 export function titled(text: string): string {
-  return text.replace(/[\p{L}\p{M}\p{N}_'’]+/gu, (word) =>
-    word.replace(/\p{L}/u, (letter) => upper(letter)),
-  );
+  return text.replace(/[\p{L}\p{M}\p{N}_'’]+/gu, (word) => word.replace(/\p{L}/u, capital));
+}
+
+/** The form of a letter at the start of a word. That of a digraph is not its upper case. */
+export function capital(letter: string): string {
+  return Array.from('ǅǈǋǲ').find((digraph) => lower(digraph) === lower(letter)) ?? upper(letter);
 }
 
 const LETTERS_MAX = 16 * 1024 * 1024;

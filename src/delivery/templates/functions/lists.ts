@@ -64,12 +64,12 @@ function exploded(map: GoMap): GoMap {
   return whole;
 }
 
-/** Merges maps, including nested ones. An empty value counts as missing. */
+/** Merges maps, including nested ones. Without `overrides`, only missing and empty values are replaced. */
 export function merged(to: GoMap, from: GoMap, overrides: boolean): GoMap {
   for (const [name, value] of from) {
     const old = to.get(name);
     if (old instanceof GoMap && value instanceof GoMap) merged(old, value, overrides);
-    else if (isEmpty(old) || (overrides && !isEmpty(value))) to.set(name, value);
+    else if (overrides || (isEmpty(old) && value !== undefined)) to.set(name, value);
   }
   return to;
 }

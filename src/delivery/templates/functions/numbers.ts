@@ -13,17 +13,25 @@ export const numberFunctions: Functions = {
   parseInt: goFunction(['text'], (text) => wholeNumber(text, -(2n ** 63n), 2n ** 63n - 1n)),
   parseUint: goFunction(['text'], (text) => wholeNumber(text, 0n, 2n ** 64n - 1n)),
   parseFloat: goFunction(['text'], (text) => {
-    if (text === '') return 0;
-    if (/^[-+]?(?:inf|infinity)$/i.test(text))
-      return text.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
-    const value = /^[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?$/.test(text)
-      ? Number(text)
-      : Number.NaN;
-    if (!Number.isFinite(value) && !/^nan$/i.test(text))
-      throw new TypeError('the text is not a number');
+    const value = text === '' ? 0 : floatIn(text);
+    if (value === undefined) throw new TypeError('the text is not a number');
     return value;
   }),
 };
+
+/** Reads a float as Go does; undefined if it is invalid or too large. */
+export function floatIn(text: string): number | undefined {
+  if (/^nan$/i.test(text)) return Number.NaN;
+  if (/^[-+]?inf(?:inity)?$/i.test(text)) return text.startsWith('-') ? -Infinity : Infinity;
+  const plain = withoutUnderscores(text);
+  const isDecimal = /^[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?$/.test(plain);
+  return isDecimal && Number.isFinite(Number(plain)) ? Number(plain) : undefined;
+}
+
+/** Go allows an underscore between two digits. */
+export function withoutUnderscores(text: string): string {
+  return text.replace(/(?<=\d)_(?=\d)/g, '');
+}
 
 function wholeNumber(text: string, least: bigint, most: bigint): bigint {
   if (text === '') return 0n;

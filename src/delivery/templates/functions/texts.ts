@@ -94,7 +94,7 @@ export function decoded(text: string, form: 'base64' | 'base64url'): string {
   // Line ends are ignored.
   const plain = text.replace(/[\r\n]/g, '');
   const usual = form === 'base64' ? plain : plain.replaceAll('-', '+').replaceAll('_', '/');
-  const isOfForm = form === 'base64' || !/[+/]/.test(plain);
+  const isOfForm = !(form === 'base64' ? /[-_]/ : /[+/]/).test(plain);
   const bytes = isOfForm ? bytesOfBase64(usual) : undefined;
   if (bytes === undefined) throw new TypeError('the text is not valid Base64 of this variant');
   return textOfBytes(bytes);

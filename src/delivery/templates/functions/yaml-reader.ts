@@ -15,7 +15,12 @@ import { valueOfWord } from './yaml-scalar.ts';
 const DEPTH_MAX = 400;
 
 /** Reads the first YAML document in a text, by the rules of Go's package. @throws TypeError */
-export function parsedYaml(text: string): Value {
+export function parsedYaml(input: string): Value {
+  const text = input.replace(/^\ufeff/, '').replace(/\r\n?/g, '\n');
+  if (/(?![\t\n])[\p{Cc}\u2028\u2029\ufeff]/u.test(text))
+    throw new TypeError(
+      'the text has a control character, which versions of YAML read differently',
+    );
   // All words stay texts, because their type is determined below.
   const documents = parseAllDocuments(text, {
     version: '1.1',
@@ -62,6 +67,8 @@ class Reader {
   #map({ items }: YAMLMap, depth: number): GoMap {
     const map = new GoMap();
     for (const { key, value } of items) {
+      if (isScalar(key) && key.source === '' && key.type === Scalar.PLAIN)
+        throw new TypeError('a name is missing before a ":"');
       const found = this.value(value, depth + 1);
       if (isScalar(key) && key.source === '<<' && key.type === Scalar.PLAIN)
         for (const [name, item] of merged(found)) map.set(name, item);

@@ -159,6 +159,8 @@ class YamlWriter {
   }
 
   #doubleQuoted(text: string, indent: number | undefined): void {
+    // Go escapes each letter of a text that begins with a byte order mark.
+    if (text.startsWith('\ufeff')) return this.#write(`"${Array.from(text, escaped).join('')}"`);
     this.#write('"');
     let wasBlank = false;
     const letters = Array.from(text);
@@ -173,7 +175,10 @@ class YamlWriter {
       if (isFold) {
         this.#line(indent);
         if (letters[at + 1] === ' ') this.#write('\\');
-      } else this.#write(letter === ' ' ? ' ' : escaped(letter));
+      } else
+        this.#write(
+          SEEN.test(letter) && !/["\\\n\u2028\u2029]/.test(letter) ? letter : escaped(letter),
+        );
       wasBlank = letter === ' ';
     }
     this.#write('"');
@@ -240,7 +245,6 @@ function numberOf(value: number): string {
 }
 
 function escaped(letter: string): string {
-  if (letter !== '"' && letter !== '\\' && letter !== '\n' && SEEN.test(letter)) return letter;
   const known = ESCAPES.get(letter);
   if (known !== undefined) return `\\${known}`;
   const point = letter.codePointAt(0) ?? 0;

@@ -3,10 +3,20 @@ import { type Functions, GoMap, goFunction } from '../../../../formats/go-templa
 const PARTS =
   /^(?:([a-z][a-z\d+.-]*):)?(?:\/\/(?:([^/?#]*)@)?([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/is;
 
+const HOST = /^(?:\[[^\]]*\]|[^ \\^`{|}:[]*)(?::\d*)?$/;
+const USER = /^[\w.:~!$&'()*+,;=%@-]*$/;
+
 export const sprigAddresses: Functions = {
   urlParse: goFunction(['text'], (text) => {
     const [, scheme = '', userinfo = '', host = '', path = '', query = '', fragment = ''] =
       PARTS.exec(text) ?? [];
+    // Otherwise a part of a password with a "/" or "#" would be taken for the host.
+    const isValid =
+      HOST.test(host) &&
+      USER.test(userinfo) &&
+      !/[^ -~\u0080-\uffff]/.test(text.replace(/#.*/s, '')) &&
+      (scheme !== '' || !/^[^/]*:/.test(path));
+    if (!isValid) throw new TypeError('the text is not a valid URL');
     const isOpaque = scheme !== '' && host === '' && path !== '' && !path.startsWith('/');
     return new GoMap(
       Object.entries({
@@ -34,15 +44,23 @@ export const sprigAddresses: Functions = {
         ? opaque
         : `${host !== '' || user !== '' ? `//${user === '' ? '' : `${user}@`}${host}` : ''}${
             host !== '' && path !== '' && path?.startsWith('/') === false ? '/' : ''
-          }${encodeURI(path ?? '')}`;
+          }${encoded(path ?? '', /[!'()*?#]/g)}`;
     return [
       scheme === '' ? '' : `${scheme}:`,
       address,
       part('query') === '' ? '' : `?${part('query')}`,
-      part('fragment') === '' ? '' : `#${encodeURI(part('fragment'))}`,
+      part('fragment') === '' ? '' : `#${encoded(part('fragment'), /['#]/g)}`,
     ].join('');
   }),
 };
+
+/** @param more the signs that `encodeURI` leaves, although Go escapes them in this part. */
+function encoded(text: string, more: RegExp): string {
+  return encodeURI(text).replace(
+    more,
+    (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
+}
 
 function decoded(text: string): string {
   try {

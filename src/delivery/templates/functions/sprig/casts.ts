@@ -1,13 +1,14 @@
 import { Numeral, printed, type Value } from '../../../../formats/go-template/index.ts';
+import { floatIn, withoutUnderscores } from '../numbers.ts';
 
 /** Converts any value to an integer, like sprig. If it is not a number, the result is 0. */
 export function toInt(value: Value): bigint {
   if (typeof value === 'bigint') return value;
   if (typeof value === 'boolean') return value ? 1n : 0n;
   if (typeof value === 'number')
-    return Number.isFinite(value) ? BigInt.asIntN(64, BigInt(Math.trunc(value))) : 0n;
+    return Math.abs(value) < 2 ** 63 ? BigInt(Math.trunc(value)) : -(2n ** 63n);
   if (typeof value !== 'string' && !(value instanceof Numeral)) return 0n;
-  const text = printed(value).replace(/\.0*$/, '');
+  const text = withoutUnderscores(printed(value)).replace(/\.0+$/, '');
   const found = /^([-+]?)(0[xX][\da-fA-F]+|0[bB][01]+|0[oO]?[0-7]*|[1-9]\d{0,18})$/.exec(text);
   if (found === null) return 0n;
   const [, sign, digits = ''] = found;
@@ -20,8 +21,7 @@ export function toFloat(value: Value): number {
   if (typeof value === 'number') return value;
   if (typeof value === 'bigint' || typeof value === 'boolean') return Number(value);
   if (typeof value !== 'string' && !(value instanceof Numeral)) return 0;
-  const text = printed(value);
-  return /^[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?$/.test(text) ? Number(text) : 0;
+  return floatIn(printed(value)) ?? 0;
 }
 
 /** Converts a value to an index or a length. */

@@ -3,9 +3,9 @@ import {
   GoTime,
   goFunction,
   goTime,
+  printed,
   type Value,
 } from '../../../../formats/go-template/index.ts';
-import { toInt } from './casts.ts';
 import { durationOf, durationText, roundedDuration } from './durations.ts';
 
 const DAY = '2006-01-02';
@@ -43,13 +43,22 @@ export function sprigDates(nowMs: () => number): Functions {
     ago: goFunction(['value'], (value) =>
       durationText(Math.round((nowMs() - momentOf(value)) / 1_000)),
     ),
-    duration: goFunction(['value'], (value) => durationText(Number(toInt(value)))),
+    duration: goFunction(['value'], (value) => {
+      const seconds = wholeOf(value);
+      if (Math.abs(seconds) > 2 ** 63 / 1e9) throw new RangeError('the duration is too long');
+      return durationText(seconds);
+    }),
     durationRound: goFunction(['value'], (value) => {
       if (value instanceof GoTime) return roundedDuration(nowMs() - value.atMs);
       if (typeof value === 'string') return roundedDuration(durationOf(value) ?? 0);
-      return roundedDuration(Number(toInt(value)) / 1e6);
+      return roundedDuration(wholeOf(value) / 1e6);
     }),
   };
+}
+
+/** Only a decimal whole number counts as a duration, and everything else as 0. */
+function wholeOf(value: Value): number {
+  return /^[-+]?\d+$/.test(printed(value)) ? Number(printed(value)) : 0;
 }
 
 function requireUtc(zone: string): void {

@@ -42,9 +42,9 @@ const has = goFunction(['value', 'value'], (value, list) => {
   const key = keyOf(value);
   return list.some((item) => keyOf(item) === key);
 });
-const sliced = goFunction(['list', 'value?', 'value?'], (list, from, to) => {
+const sliced = goFunction(['list', 'value?', 'value?'], (list, ...ends) => {
   if (list.length === 0) return undefined;
-  const [start, end] = [toCount(from), to === undefined ? list.length : toCount(to)];
+  const [start = 0, end = list.length] = ends.map(toCount);
   if (start < 0 || end > list.length || start > end) throw new RangeError('index out of range');
   return list.slice(start, end);
 });

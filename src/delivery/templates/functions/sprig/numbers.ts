@@ -33,9 +33,9 @@ export const sprigNumbers: Functions = {
     const [, sign, digits] = /^([-+]?)([0-7]{1,20})$/.exec(text) ?? [];
     return digits === undefined ? 0n : BigInt(`0o${digits}`) * (sign === '-' ? -1n : 1n);
   }),
-  add1: goFunction(['value'], (value) => toInt(value) + 1n),
+  add1: goFunction(['value'], (value) => BigInt.asIntN(64, toInt(value) + 1n)),
   add: goFunction(['value...'], (...values) =>
-    values.reduce<bigint>((sum, value) => sum + toInt(value), 0n),
+    values.reduce<bigint>((sum, value) => BigInt.asIntN(64, sum + toInt(value)), 0n),
   ),
   sub: whole((a, b) => a - b),
   div: whole((a, b) => a / notZero(b)),

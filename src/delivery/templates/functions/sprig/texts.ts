@@ -10,7 +10,7 @@ import {
   textOfBytes,
   type Value,
 } from '../../../../formats/go-template/index.ts';
-import { isBlank, joined, lower, requireLength, trimmed, upper } from '../letters.ts';
+import { capital, isBlank, joined, lower, requireLength, trimmed, upper } from '../letters.ts';
 import { decoded, parts, replaced } from '../texts.ts';
 import { textsOf } from './lists.ts';
 import { abbreviated, camel, separated, swapped, wrapped } from './words.ts';
@@ -48,13 +48,14 @@ export const sprigTexts: Functions = {
   trim: change((text) => trimmed(text, isBlank)),
   upper: change(upper),
   lower: change(lower),
-  title: change((text) =>
-    text.replace(/[\p{L}\p{N}_]+/gu, (word) => word.replace(/^./u, (letter) => upper(letter))),
-  ),
+  title: change((text) => text.replace(/[\p{L}\p{N}_]+/gu, (word) => word.replace(/^./u, capital))),
   untitle: change((text) => text.replace(/(^|\s)(\S)/gu, (_, gap, letter) => gap + lower(letter))),
   substr: goFunction(['count', 'count', 'text'], (from, to, text) => {
-    if (from < 0) return piece(text, 0, Math.max(to, 0));
-    return to < 0 ? piece(text, from) : piece(text, from, to);
+    const { length } = bytesOfText(text);
+    const start = Math.max(from, 0);
+    const end = from >= 0 && (to < 0 || to > length) ? length : to;
+    if (start > end || end > length) throw new RangeError('index out of range');
+    return piece(text, start, end);
   }),
   repeat: goFunction(['count', 'text'], (count, text) => {
     if (count < 0) throw new RangeError('the count must not be negative');

@@ -45,13 +45,14 @@ export function swapped(text: string): string {
   ).join('');
 }
 
-/** `http_server` becomes `HttpServer`. */
+/** `http_server` and `HTTP_SERVER` become `HttpServer`. */
 export function camel(text: string): string {
-  const letters = Array.from(text);
+  const capitals = /(?<=(?:^|[-_\p{White_Space}])\p{Lu})\p{Lu}+/gu;
+  const letters = Array.from(text.replace(capitals, lower));
   const isGap = (letter: string | undefined) =>
     letter !== undefined && (letter === '-' || letter === '_' || isBlank(letter));
   const first = letters.findIndex((letter) => !isGap(letter));
-  if (first < 0) return text;
+  if (first < 0) return text + text.slice(-1);
   const start = letters.slice(0, first).join('');
   const rest = letters.slice(first).map((letter, at, all) => {
     const before = all[at - 1];
@@ -61,13 +62,23 @@ export function camel(text: string): string {
   return start + rest.join('');
 }
 
+const GAP = String.raw`[-_\p{White_Space}]`;
+/** Letters that are not capitals. Chinese ones count as signs. */
+const SMALL = String.raw`(?:(?![\p{Lu}\p{Script=Han}])\p{L})`;
+const SIGN = String.raw`(?:[^\p{L}\p{N}\p{P}\p{White_Space}]|\p{Script=Han})`;
+const WORD = String.raw`(?:\p{Lu}${SMALL}+|\p{Lu}+(?!${SMALL})|${SMALL}+|${SIGN}+)`;
+/** A number belongs to the small letters after it, or else to the word before it. */
+const PART = new RegExp(
+  String.raw`(${GAP}+|\p{P}+)|\p{N}(?:\p{N}|${SMALL})*|${WORD}(?:\p{N}+(?!\p{N}|${SMALL}))?`,
+  'gu',
+);
+
 /** `HTTPServer` becomes `http_server`. */
 export function separated(text: string, mark: string): string {
-  const words = text
-    .replace(/[-_\s]/g, mark)
-    .replace(/(\p{Lu}+)(\p{Lu}\p{Ll})/gu, `$1${mark}$2`)
-    .replace(/([\p{Ll}\p{N}])(\p{Lu})/gu, `$1${mark}$2`)
-    // A number belongs to the following letter if that is in lower case.
-    .replace(/(\p{L})(?<!\p{N}\p{Ll}*)(?=\p{N}+\p{Ll})/gu, `$1${mark}`);
-  return lower(words);
+  let isAfterWord = false;
+  return text.replace(PART, (part, gap?: string) => {
+    const start = isAfterWord && gap === undefined ? mark : '';
+    isAfterWord = gap === undefined;
+    return start + lower(new RegExp(`^${GAP}`, 'u').test(part) ? mark.repeat(part.length) : part);
+  });
 }
