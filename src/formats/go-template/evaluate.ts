@@ -161,13 +161,14 @@ export class Evaluation {
     if (typeof value === 'bigint' && second !== undefined)
       throw this.#error('range over a number takes one variable');
     let isEmpty = true;
-    for (const [key, item] of this.#items(orNil(value))) {
+    for (const [key, found] of this.#items(orNil(value))) {
+      const item = found ?? new Missing('an item of the range has no value', true);
       isEmpty = false;
       this.#step();
       const own = emptyScope(scope);
       const name = pipe.isAssignment
-        ? (variable: string, one: Value) => this.#assign(variable, one, scope)
-        : (variable: string, one: Value) => own.variables.set(variable, one);
+        ? (variable: string, one: Result) => this.#assign(variable, one, scope)
+        : (variable: string, one: Result) => own.variables.set(variable, one);
       if (first !== undefined) name(first, second === undefined ? item : key);
       if (second !== undefined) name(second, item);
       const leap = this.#nodes(body, { dot: item, scope: own });

@@ -176,7 +176,8 @@ function formOfCharacter(value: bigint, form: Form): string {
   if (verb === 'c') return padded(character, form);
   if (verb === 'q') return padded(quotedChar(character, flags.includes('+')), form);
   const code = value.toString(16).toUpperCase().padStart(Math.max(form.precision, 4), '0');
-  return padded(`U+${code}${flags.includes('#') ? ` '${character}'` : ''}`, flat);
+  const isShown = flags.includes('#') && isCharacter && !/(?! )[\p{C}\p{Z}]/u.test(character);
+  return padded(`U+${code}${isShown ? ` '${character}'` : ''}`, flat);
 }
 
 function formOfFloat(value: number, form: Form): string {

@@ -17,6 +17,8 @@ test.each([
   ['base64Decode "ab-_"', 'not valid Base64'],
   ['parseYAML "a\\x01"', 'control character'],
   ['printf "%x" 0.5', 'takes no fractions'],
+  ['range parseJSON "[null]" }}{{ . }}{{ end', 'has no value'],
+  ['sprig_regexSplit "(" "" 1', 'not valid in Go'],
   ['range $a, $b := 2 }}{{ end', 'takes one variable'],
 ])('%s fails instead of writing a wrong text', (action, why) => {
   const template = new ConsulTemplate(`{{ ${action} }}`, { env: {} });

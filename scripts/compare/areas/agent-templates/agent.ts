@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { vaultProgram } from '../../../../test/harness/servers/hashicorp-vault.ts';
 import { ended } from '../../../../test/harness/servers/own-server.ts';
@@ -79,7 +79,7 @@ export class Agent {
     });
     const waiting = new Map(templates.entries());
     let last = '';
-    for await (const line of createInterface({ input: child.stderr })) {
+    for await (const line of linesOf(child.stderr)) {
       last = line;
       const at = Number(/\/(\d+)\.(?:in|out)\b/.exec(line)?.[1]);
       const template = waiting.get(at);
@@ -114,6 +114,16 @@ export class Agent {
       'agent.hcl',
       ['log_format = "json"', server, `auto_auth { ${login} }`, ...blocks].join('\n'),
     );
+  }
+}
+
+/** Node's `readline` would also split at U+2028, which JSON doesn't escape. */
+async function* linesOf(stream: Readable): AsyncGenerator<string> {
+  let rest = '';
+  for await (const chunk of stream.setEncoding('utf8')) {
+    const lines = `${rest}${chunk}`.split('\n');
+    rest = lines.pop() ?? '';
+    yield* lines;
   }
 }
 

@@ -30,7 +30,7 @@ export const deliberate: readonly Deliberate[] = [
     matches: ({ direction, label, vault, vaultMessage }) =>
       direction === 'we allow'
         ? OTHER_TYPE.some((pattern) => pattern.test(vaultMessage))
-        : /^sprig_duration/.test(label) && vault === '0s',
+        : label.startsWith('sprig_duration') && vault === '0s',
   },
   {
     request: "`toEnvValue`, and sprig's functions for dates and variables",
@@ -80,6 +80,15 @@ export const deliberate: readonly Deliberate[] = [
     why: 'TOML 1.0 forbids that comma',
     matches: ({ label, ours, vault }) =>
       label === 'toTOML' && String(vault).replaceAll(', }', '}') === ours,
+  },
+  {
+    request: 'A template looks up a key in a null item of a range, or quotes an absent `.Auth`',
+    vault: 'fails, or writes `"<nil>"`',
+    ours: 'treats it like any other null',
+    why: 'printing the key still fails by default',
+    matches: ({ about, vault, vaultMessage }) =>
+      (/range/.test(about.text) && vaultMessage.startsWith('nil pointer evaluating interface')) ||
+      (/\$s\.(?:Auth|WrapInfo) /.test(about.text) && vault === '"<nil>"'),
   },
   {
     request: "Letters outside of ASCII in sprig's `wrap`, `nospace` or `initials`",

@@ -5,7 +5,16 @@ const PIECES = [
   ...'a b Z db user http Server HTTP fooBar snake_case kebab-case 0 7 42 v2 p@ss'.split(' '),
   ...'пароль Σίσυφος straße İı ǆ 密码 é e\u0301 😀 שלום'.split(' '),
   ...'  \n\n\t\r,,.-_/=:#\'"\\$%&<>+*?[]{}|~!`@;'.split(''),
-  ...['\r\n', ', ', ': ', ' #', '\u00a0', '\u2028', '\u0085', '\ufeff', '\u0001', '\u007f'],
+  '\r\n',
+  ', ',
+  ': ',
+  ' #',
+  '\u00a0',
+  '\u2028',
+  '\u0085',
+  '\ufeff',
+  '\u0001',
+  '\u007f',
 ];
 /** Texts that a function parses, or that a format could take for something else. */
 const WHOLE = [

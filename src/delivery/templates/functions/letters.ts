@@ -28,7 +28,7 @@ export function lower(text: string): string {
 }
 
 function changed(text: string, change: (letter: string) => string): string {
-  return Array.from(text, (letter) => {
+  return Array.from(text.replace(/\p{Surrogate}/gu, '\ufffd'), (letter) => {
     const found = change(letter);
     return found.length === letter.length ? found : letter;
   }).join('');

@@ -41,11 +41,12 @@ export const sprigExpressions: Functions = {
 };
 
 function split(expression: string, text: string, most: number): Value {
+  const found = findings(expression, text, most < 0 ? undefined : most);
   if (most === 0) return NO_LIST;
-  if (text === '') return [''];
+  if (text === '' && expression !== '') return [''];
   const parts: string[] = [];
   let [begin, end] = [0, 0];
-  for (const { from, to } of findings(expression, text, most < 0 ? undefined : most)) {
+  for (const { from, to } of found) {
     if (most > 0 && parts.length === most - 1) break;
     end = from;
     if (to > 0) parts.push(text.slice(begin, end));
