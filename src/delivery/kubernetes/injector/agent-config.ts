@@ -103,6 +103,6 @@ function linesOf(path: string): string {
   return [
     `{{ with secret ${JSON.stringify(path)} }}{{ $fields := .Data }}`,
     '{{ if .Data.metadata }}{{ $fields = .Data.data }}{{ end }}',
-    '{{ range $name, $value := $fields }}{{ $name }}: {{ $value }}\n{{ end }}{{ end }}',
+    '{{ range $name, $value := $fields }}{{ $name }}: {{ if sprig_kindIs "invalid" $value }}null{{ else }}{{ $value }}{{ end }}\n{{ end }}{{ end }}',
   ].join('');
 }
