@@ -100,7 +100,7 @@ export function decideToken(options: TokenDecision): NewToken {
       periodMs: life.periodMs,
       renewable:
         !isBatch &&
-        request.type !== 'batch' &&
+        (request.type !== 'batch' || role?.tokenType === 'service') &&
         ttlMs !== 0 &&
         (request.renewable ?? true) &&
         role?.renewable !== false,
@@ -227,8 +227,9 @@ function policiesOf(options: TokenDecision): readonly string[] {
     return [ROOT_POLICY_NAME];
   }
   if (byRole !== undefined) return byRole;
-  // A caller without this policy and without `sudo` can't get it back through a child.
-  const mayHaveDefault = mayGrantAny || own.includes(DEFAULT_POLICY_NAME);
+  // A caller without this policy can't get it back through a child, unless they have `sudo` and choose its policies.
+  const isChosen = requested.length > 0 || isInOtherNamespace;
+  const mayHaveDefault = (mayGrantAny && isChosen) || own.includes(DEFAULT_POLICY_NAME);
   if (!request.noDefaultPolicy && mayHaveDefault) wanted.add(DEFAULT_POLICY_NAME);
   // The default policy isn't inherited from the parent either, but a request can name it explicitly.
   if (request.noDefaultPolicy && !requested.includes(DEFAULT_POLICY_NAME)) {

@@ -221,6 +221,12 @@ describe('policies of a new token', () => {
     expect(await v.codeOf('token.create', named, { token })).toBe('request.invalid');
   });
 
+  it('are inherited without default if the parent lacks it, even with sudo', async () => {
+    const sudo = 'path "auth/token/create" { capabilities = ["update", "sudo"] }';
+    const token = await v.tokenWith(sudo, { noDefaultPolicy: true });
+    expect((await v.call('token.create', {}, { token })).policies).not.toContain('default');
+  });
+
   it('are not inherited into another namespace, where the same names mean something else', async () => {
     await v.call('namespace.create', { path: 'team' });
     const token = await v.tokenWith(

@@ -64,7 +64,26 @@ describe('a token for another person', () => {
   });
 });
 
+describe('a token with limited uses', () => {
+  it('loses none to a request from outside its networks', async () => {
+    await putRole('inside', { tokenBoundCidrs: items('10.0.0.0/8'), tokenNumUses: 1 });
+    const token = await tokenOf({ role: 'inside', policies: ['default'] });
+    const from = (remoteAddress: string) =>
+      v.codeOf('token.lookupSelf', {}, { token, remoteAddress });
+    expect([await from('192.0.2.1'), await from('10.0.0.1')]).toEqual([
+      'auth.permission-denied',
+      'ok',
+    ]);
+  });
+});
+
 describe('a token role', () => {
+  it('for service tokens issues a renewable one, whatever type is requested', async () => {
+    await putRole('stored', { tokenType: 'service' });
+    const made = await create({ role: 'stored', policies: ['default'], type: 'batch' });
+    expect(made).toMatchObject({ type: 'service', renewable: true });
+  });
+
   it('has a known type and a limited lifetime', async () => {
     await putRole('longest', { tokenPeriodMs: TOKEN_LIFE_MAX_MS, tokenType: '' });
     for (const [settings, message] of [

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import { isIP } from 'node:net';
 import {
   canonicalAddress,
   hex,
   invalidRequest,
   Networks,
+  readAddress,
   type StrongroomError,
   sha256,
 } from '../../../lib/index.ts';
@@ -159,7 +159,7 @@ function requireHost(found: Role, isAnywhere: boolean, address: string): void {
 
 /** @throws StrongroomError `request.invalid` */
 function requireAddress(address: string): void {
-  if (isIP(address) !== 0) return;
+  if (readAddress(address) !== undefined) return;
   throw invalidRequest(
     address === ''
       ? 'ip is required: the IP address of the host'

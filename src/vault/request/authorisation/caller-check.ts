@@ -94,6 +94,8 @@ export class CallerCheck {
     if (!this.#deps.backend.isLeader()) return FOR_LEADER;
     const { signal } = resolved.request;
     try {
+      // Otherwise a stolen token could be used up from an address where it doesn't work.
+      requireAddress(caller, resolved.request.remoteAddress);
       await this.#uses.run(caller.hash, () =>
         this.#runner.run((storage) => takeUse(storage, caller), { signal }),
       );

@@ -25,6 +25,12 @@ const byOpenssl = (bytes: Buffer, padding: number = constants.RSA_PKCS1_PADDING)
 const decrypted = async (ciphertext: string, more = {}) =>
   (await v.tell('POST decrypt/moved', { ciphertext, ...more })).plaintext;
 
+it('an RSA key does not pretend to check associated data', async () => {
+  const { ciphertext } = await v.tell('POST encrypt/own', { plaintext: base64('a') });
+  const request = { ciphertext, associated_data: base64('another row') };
+  expect(await v.refusal('POST decrypt/own', request)).toMatch(/do not support associated data/);
+});
+
 it('a moved key decrypts PKCS #1 v1.5, and rewraps it to OAEP', async () => {
   for (const text of ['', '\0a\0', 'x'.repeat(245)])
     expect(await decrypted(byOpenssl(Buffer.from(text)), pkcs1)).toBe(base64(text));

@@ -308,6 +308,18 @@ describe('signing', () => {
     expect(await verify({ input: base64('other'), signature })).toEqual({ valid: false });
   });
 
+  it.each([
+    [0, 222],
+    [-1, 32],
+  ])('reads the salt length %i as Go does, which is %i bytes', async (sent, bytes) => {
+    await t.tell('POST keys/s-rsa-2048', { type: 'rsa-2048' });
+    const { signature } = await t.tell('POST sign/s-rsa-2048', { input, salt_length: sent });
+    for (const salt_length of [sent, bytes])
+      expect(await t.tell('POST verify/s-rsa-2048', { input, signature, salt_length })).toEqual({
+        valid: true,
+      });
+  });
+
   it('takes the hash from the path, and uses digests unchanged', async () => {
     await t.tell('POST keys/hashed', { type: 'ecdsa-p256' });
     const { sum } = await t.tell('POST hash/sha2-512', { input, format: 'base64' });

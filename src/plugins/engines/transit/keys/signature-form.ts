@@ -130,8 +130,9 @@ function saltBytes(
 ): number | undefined {
   const digestBytes = DIGEST_BYTES[hash];
   const most = modulusBytes(type) - digestBytes - 2;
-  if (wanted === '' || wanted === 'auto') return use === 'sign' ? most : undefined;
-  if (wanted === 'hash') return digestBytes;
+  // Programs in Go send the numbers that their library has for "auto" and "hash".
+  if (['', 'auto', '0'].includes(wanted)) return use === 'sign' ? most : undefined;
+  if (wanted === 'hash' || wanted === '-1') return digestBytes;
   const bytes = /^\d{1,4}$/.test(wanted) ? Number(wanted) : Number.NaN;
   if (bytes <= most) return bytes;
   throw invalid(`"saltLength" must be "auto", "hash" or a number up to ${most}`);

@@ -53,6 +53,12 @@ export class KeyInUse {
     );
   }
 
+  /** For RSA, which would not authenticate associated data. @throws StrongroomError `request.invalid` */
+  requireNoData(associatedData: Uint8Array): void {
+    if (associatedData.length > 0)
+      throw invalid(`keys of the type ${this.record.type} do not support associated data`);
+  }
+
   /** The version to encrypt or sign with. @param requested 0: the latest. @throws StrongroomError `request.invalid` */
   forMaking(requested: number): { readonly number: number; readonly version: OpenVersion } {
     const { latest, minEncryption = 0, minDecryption } = this.record;

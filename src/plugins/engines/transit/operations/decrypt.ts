@@ -85,7 +85,10 @@ export function decryptWith(key: KeyInUse, request: Sealed): Uint8Array | Promis
   const isPkcs1 = key.usesPkcs1(request.paddingScheme);
   const { version: number, bytes } = untagged(request.ciphertext, 'ciphertext');
   const versions = key.forReading(number, request.context);
-  if (isRsa(key.record.type)) return decryptWithAny(key, versions, bytes, isPkcs1);
+  if (isRsa(key.record.type)) {
+    key.requireNoData(request.associatedData);
+    return decryptWithAny(key, versions, bytes, isPkcs1);
+  }
   for (const version of versions) {
     const opened = decrypt(version.cipherKey(request.context), bytes, request.associatedData);
     if (opened !== undefined) return opened;

@@ -147,7 +147,7 @@ export function encryptWith(
     const sealed = encrypt(version.cipherKey(by), message, beside, key.random);
     return { ciphertext: tagged(number, sealed), keyVersion: number };
   }
-  if (beside.length > 0) throw invalid(`keys of the type ${type} do not support associated data`);
+  key.requireNoData(beside);
   const { addedBytes, ...padding } = isPkcs1 ? PKCS1 : OAEP;
   if (
     message.length >
