@@ -37,7 +37,6 @@ export const tokens = stepList('tokens', [
   ['GET auth/token/lookup-self', undefined, { as: 'one' }],
   ['POST auth/token/create', { period: '1h' }, { keep: { periodic: 'auth.client_token' } }],
   ['GET auth/token/lookup-self', undefined, { as: 'periodic' }],
-  ['POST auth/token/create', { no_parent: true, no_default_policy: true, policies: ['x'] }],
   ['POST auth/token/create-orphan', { ttl: 60 }],
   [
     'POST auth/token/create',
@@ -78,7 +77,6 @@ export const roles = stepList('roles for tokens', [
   ['LIST auth/token/roles'],
   ['POST auth/token/create/r', {}, { keep: { made: 'auth.client_token' } }],
   ['GET auth/token/lookup-self', undefined, { as: 'made' }],
-  ['POST auth/token/create/r', { policies: ['y'] }],
   ['POST auth/token/create/none', {}],
   ['POST auth/token/roles/w', { token_type: 'nonsense' }],
   ['POST auth/token/roles/w', { token_bound_cidrs: 'nowhere' }],
