@@ -95,7 +95,7 @@ describe('AppRole', () => {
       ['rival', 'shop-1'],
       ['rival/role-id', 'shop-1'],
       ['third', 'shop-1'],
-      ['third', 'a b'],
+      ['third', 'a b '],
     ] as const)
       expect((await post(`${at}/${path}`, { role_id })).status).toBe(400);
     expect(await roleIdOf('rival')).toBe('shop-2');
@@ -274,9 +274,21 @@ describe('AppRole', () => {
 });
 
 describe('a secret id', () => {
+  it.each(['team=shop, Env=Prod', btoa('{"team":"shop","env":"prod"}')])(
+    'logs in with any text as role id and secret id, and the metadata %s',
+    async (metadata) => {
+      const role_id = 'urn:shop/web+ä@bank.example';
+      const secret_id = metadata.repeat(20);
+      await post(`${at}/any`, { role_id });
+      await post(`${at}/any/custom-secret-id`, { secret_id, metadata });
+      const { auth } = (await login(role_id, secret_id)).json;
+      expect(auth.metadata).toEqual({ role_name: 'any', team: 'shop', env: 'prod' });
+    },
+  );
+
   it('has only an object of texts as metadata', async () => {
     await post(`${at}/described`);
-    for (const metadata of ['{"a":1}', '["a"]', 'null', '7', 'true'])
+    for (const metadata of ['{"a":1}', '["a"]', 'null', '7', 'true', 'a=', '{"a=b"'])
       expect((await post(`${at}/described/secret-id`, { metadata })).status).toBe(400);
   });
 

@@ -19,7 +19,7 @@ const roleId = {
 const secretId = {
   type: 'string',
   sensitive: true,
-  max: 256,
+  max: 4096,
   about: 'The secret id, which proves that the program may log in',
 } as const;
 const accessor = {
@@ -119,7 +119,8 @@ export const createSecretIdRequest = {
   metadata: {
     type: 'string',
     max: 16_384,
-    about: 'A JSON object of strings, which becomes metadata of the token',
+    about:
+      'Metadata of its tokens: a JSON object of strings, also in base 64, or pairs such as a=b,c=d',
   },
   cidrList: { ...networks, about: 'Networks from which its logins are accepted' },
   numUses: { ...uses, optional: true, about: 'Number of logins; absent: as set for the role' },

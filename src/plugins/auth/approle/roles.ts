@@ -107,9 +107,9 @@ function indexRoleId(
 ): void {
   if (before?.roleId === roleId) return;
   const area = mount.area(kinds.roleId);
-  if (!/^[\w.-]{1,128}$/.test(roleId))
+  if (roleId === '' || roleId !== roleId.trim() || /\p{Cc}/u.test(roleId))
     throw invalidRequest(
-      'invalid role_id: it must have 1 to 128 letters, digits, "_", "." and "-"',
+      'invalid role_id: a login could not send it, because it is empty, has a control character, or a space at an end',
     );
   const entry = encodeRecord({ name });
   // A damaged role leaves its entry behind, and its successor may take the same id.

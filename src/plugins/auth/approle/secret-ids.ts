@@ -153,10 +153,21 @@ function requireWithinRole(
 
 function metadataFrom(text: string): Readonly<Record<string, string>> {
   if (text === '') return {};
-  const parsed = jsonObjectIn(text);
+  const parsed =
+    jsonObjectIn(text) ?? jsonObjectIn(Buffer.from(text, 'base64').toString()) ?? pairsIn(text);
   if (parsed !== undefined && Object.values(parsed).every((value) => typeof value === 'string'))
     return parsed as Readonly<Record<string, string>>;
-  throw invalidRequest('metadata must be a JSON object of strings');
+  throw invalidRequest('metadata must be a JSON object of strings, or pairs such as a=b,c=d');
+}
+
+/** Vault reads pairs in lower case, so policies that were written for it expect that. */
+function pairsIn(text: string): Readonly<Record<string, string>> | undefined {
+  const pairs = text
+    .toLowerCase()
+    .split(',')
+    .map((pair) => pair.split('=').map((part) => part.trim()));
+  const isValid = pairs.every((pair) => pair.length === 2 && !pair.includes(''));
+  return isValid && !text.includes('{') ? Object.fromEntries(pairs) : undefined;
 }
 
 function listSecretIds(): Operation {
