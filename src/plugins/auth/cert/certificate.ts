@@ -50,6 +50,7 @@ export interface Revocations {
   readonly nextUpdateMs: number | undefined;
   /** Undefined if the list names this CA, but its signature algorithm is not supported. */
   isSignedBy(authority: Certificate): Promise<boolean | undefined>;
+  namesIssuerOf(certificate: Certificate): boolean;
   has(certificate: Certificate): boolean;
 }
 

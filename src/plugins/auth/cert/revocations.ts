@@ -240,7 +240,14 @@ export class RevokedCertificates {
       const revoked = await this.#open(stored.crl);
       for (const [at, certificate] of chain.entries()) {
         const authority = chain[at + 1];
-        // A list whose signature can't be checked counts, because only an administrator can have stored it.
+        // A list whose signature can't be checked counts, because only an administrator can have stored it. That also
+        // holds for the certificate that the role trusts, whose issuer the chain lacks.
+        if (
+          authority === undefined &&
+          revoked.has(certificate) &&
+          revoked.namesIssuerOf(certificate)
+        )
+          return false;
         if (authority === undefined || (await revoked.isSignedBy(authority)) === false) continue;
         if ((revoked.nextUpdateMs ?? nowMs + 1) <= nowMs || revoked.has(certificate)) return false;
       }

@@ -30,6 +30,8 @@ export function readRevocations(text: string) {
         return undefined;
       }
     },
+    namesIssuerOf: ({ node }: Certificate): boolean =>
+      isSameName(readCertificate(node.raw).issuer, issuer),
     has: ({ node }: Certificate): boolean => serials.has(readCertificate(node.raw).serial),
   };
 }
