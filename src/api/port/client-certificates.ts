@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 
 /** Maximum length of a client's certificate chain. */
 const CHAIN_MAX = 8;
@@ -43,15 +43,14 @@ export class ClientCertificates {
 function chainOf(socket: TLSSocket): readonly Uint8Array[] {
   const chain: Uint8Array[] = [];
   let bytes = 0;
-  let link: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
-  while (link?.raw !== undefined && chain.length < CHAIN_MAX) {
+  // This links all certificates in the order in which they were sent. `getPeerCertificate` keeps only one for each CA.
+  let link = socket.getPeerX509Certificate();
+  while (link !== undefined && chain.length < CHAIN_MAX) {
     bytes += link.raw.length;
     // An oversized chain counts as no certificate, because a part of it would be misleading.
     if (bytes > CHAIN_BYTES_MAX) return [];
     chain.push(link.raw);
-    const issuer: Partial<DetailedPeerCertificate> | undefined = link.issuerCertificate;
-    // A self-signed certificate is its own issuer.
-    link = issuer === link ? undefined : issuer;
+    link = link.issuerCertificate;
   }
   return chain;
 }

@@ -115,7 +115,8 @@ const texts: ReadonlySet<number> = new Set([
   VISIBLE_STRING,
 ]);
 
-function textOf({ tag, content }: DerValue): string {
+/** The text of a value in any string type. @throws RangeError */
+export function textOf({ tag, content }: DerValue): string {
   if (tag === BMP_STRING && content.length % 2 === 0)
     return Buffer.from(content).swap16().toString('utf16le');
   if (tag === TELETEX_STRING) return latin1Text(content);

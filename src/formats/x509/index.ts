@@ -40,6 +40,7 @@ export {
   distinguishedName,
   orderedName,
   readAttributes,
+  textOf,
 } from './distinguished-name.ts';
 export type { AuthorityUrls, CertificatePolicy } from './extensions.ts';
 export * as extensions from './extensions.ts';

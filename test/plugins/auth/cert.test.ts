@@ -159,6 +159,18 @@ describe('a login by certificate', () => {
     expect((await login({ ...forged, certificate: bundle }, 'all')).status).toBe(400);
   });
 
+  it('finds its chain among several certificates of one CA', async () => {
+    const middle = await make({ name: 'CN=Middle', isCa: true });
+    const same = { name: 'CN=Middle', isCa: true, keys: middle.keys };
+    const crossed = await make({
+      ...same,
+      by: await issue({ name: 'CN=Other', isCa: true }, nowMs),
+    });
+    const web = await make({ by: middle });
+    const certificate = web.certificate + crossed.certificate + middle.certificate;
+    expect((await login({ ...web, certificate }, 'all')).status).toBe(200);
+  });
+
   it('knows the whole chain of a client that resumes its TLS session', async () => {
     const middle = await make({ name: 'CN=Middle', isCa: true });
     const web = await make({ by: middle });
@@ -201,6 +213,7 @@ describe('a login by certificate', () => {
 
   it.each([
     ['allowed_names', 'web*', { name: 'CN=web-1' }, { name: 'CN=db-1' }],
+    ['allowed_names', 'WEB.example', { dns: ['WEB.example'] }, { name: 'CN=web.example' }],
     ['allowed_common_names', 'web', { name: 'CN=web' }, { name: 'CN=x', dns: ['web'] }],
     ['allowed_dns_sans', '*.Shop.example', { dns: ['a.shop.example'] }, { dns: ['shop.example'] }],
     ['allowed_email_sans', '*@shop.example', { emails: ['a@shop.example'] }, { emails: ['a@b'] }],
@@ -223,6 +236,17 @@ describe('a login by certificate', () => {
     expect(json.auth.metadata).toMatchObject({ '1-2-3-45': 'team-a' });
     expect(await isLetIn({ extensions: [saying('other')] }, 'extended')).toBe(false);
     expect(await isLetIn({}, 'extended')).toBe(false);
+    const holding = (...bytes: readonly number[]) => ({
+      extensions: [new x509.Extension(id, false, Buffer.from(bytes))],
+    });
+    const long = Buffer.from('team-'.padEnd(200, 'a'));
+    const wide = Buffer.from('team-a', 'utf16le').swap16();
+    expect(await isLetIn(holding(0x0c, 0x81, 200, ...long), 'extended')).toBe(true);
+    expect(await isLetIn(holding(0x1e, 12, ...wide), 'extended')).toBe(true);
+    expect(await isLetIn(holding(0x30, 0), 'extended')).toBe(false);
+    await role('extended', { required_extensions: `${id}:*` });
+    expect(await isLetIn(holding(0x30, 0), 'extended')).toBe(true);
+    expect(await isLetIn({}, 'extended')).toBe(false);
   });
 
   it('reaches the leader through a follower', async () => {
@@ -237,6 +261,20 @@ describe('a login by certificate', () => {
 });
 
 describe('a revoked certificate', () => {
+  it.each([false, true])('is refused if the role trusts it directly (CA: %s)', async (isCa) => {
+    const trusted = await make({ name: 'CN=Direct', isCa });
+    const client = isCa ? await make({ by: trusted }) : trusted;
+    await role('direct', { certificate: trusted.certificate });
+    const statuses = [];
+    for (const issuer of [await issue({ name: 'CN=Other', isCa: true }, nowMs), ca]) {
+      await tls.ask('POST auth/cert/crls/company', { crl: await revoke(issuer, [trusted], nowMs) });
+      statuses.push((await login(client, 'direct')).status);
+    }
+    await tls.ask('DELETE auth/cert/crls/company');
+    await tls.ask('DELETE auth/cert/certs/direct');
+    expect(statuses).toEqual([200, 400]);
+  });
+
   it('is refused from the first login on, as is any certificate while the list has expired', async () => {
     const [bad, good] = [await make({}), await make({})];
     const put = (crl: string) => tls.ask('POST auth/cert/crls/company', { crl });

@@ -176,15 +176,15 @@ function login(checker: CertificateChecker): Operation {
           if (role === undefined || fault !== undefined) continue;
           const [{ der, commonName, commonNames }] = presented;
           const aliasName = aliasNameOf(presented[0]);
-          const certificateMetadata = metadataOf(role, presented[0]);
+          const meta = { ...metadataOf(role, presented[0]), cert_name: name };
           const { enableIdentityAliasMetadata } = config.current(c);
-          const metadata = enableIdentityAliasMetadata ? certificateMetadata : {};
+          const metadata = enableIdentityAliasMetadata ? meta : {};
           const [first = ''] = commonNames;
           const misread = first === commonName ? {} : { misreadAs: first };
           const grant: TokenGrant = {
             ...grantOf(role),
             role: name,
-            meta: { ...certificateMetadata, cert_name: name },
+            meta,
             displayName: role.displayName,
             subject: fingerprint(der),
             ...(aliasName === '' ? {} : { alias: { name: aliasName, metadata, ...misread } }),

@@ -19,18 +19,21 @@ export function chainTo(
     certificate.fault === undefined &&
     certificate.notBeforeMs <= nowMs &&
     nowMs < certificate.notAfterMs;
-  const chain = [client];
-  for (let last = client; chain.length <= CHAIN_MAX; ) {
+  // A CA may have several certificates, such as an expired one or one from another root. All are tried, shortest chains
+  // first, but each joins only one chain, so that a client cannot make the search expensive.
+  const unused = new Set(others);
+  const chains = [{ chain: [client], last: client }];
+  for (const { chain, last } of chains) {
     // Weak signatures are only checked here, because that of a trusted CA does not matter (RFC 5280 6.1.1).
-    if (!isGood(last) || last.isSignedWeakly) return undefined;
+    if (!isGood(last) || last.isSignedWeakly || chain.length > CHAIN_MAX) continue;
     const below = constrained(chain).length;
     const signs = (signer: Certificate) => isGood(signer) && hasSigned(signer, last, below);
     const root = trusted.find((signer) => signs(signer) && obeysConstraints([...chain, signer]));
     if (root !== undefined) return [...chain, root];
-    const next = others.find((signer) => !chain.includes(signer) && signs(signer));
-    if (next === undefined) return undefined;
-    chain.push(next);
-    last = next;
+    for (const next of [...unused].filter(signs)) {
+      unused.delete(next);
+      chains.push({ chain: [...chain, next], last: next });
+    }
   }
   return undefined;
 }

@@ -5,20 +5,25 @@ import type { CertRole } from './roles.ts';
 /** Whether the names in a certificate match those that a role accepts. An empty list accepts every name. */
 export function matchesRole(role: CertRole, client: Certificate): boolean {
   const { commonName, dnsNames, emails, uris, units } = client;
-  const named = [commonName, ...dnsNames, ...emails];
   return (
-    isOneOf(role.allowedNames, named) &&
+    (isOneOf(role.allowedNames, [commonName, ...emails]) ||
+      isHostOf(role.allowedNames, dnsNames)) &&
     isOneOf(role.allowedCommonNames, [commonName]) &&
-    isOneOf(
-      role.allowedDnsSans.map((san) => san.toLowerCase()),
-      dnsNames,
-    ) &&
+    isHostOf(role.allowedDnsSans, dnsNames) &&
     isOneOf(role.allowedEmailSans, emails) &&
     isOneOf(role.allowedUriSans, uris) &&
     isOneOf(role.allowedOrganizationalUnits, units) &&
     // Older records don't have this list.
     isOneOf(role.allowedOrganizations ?? [], client.organizations) &&
     role.requiredExtensions.every((extension) => hasExtension(client, extension))
+  );
+}
+
+/** @param hosts in lower case. */
+function isHostOf(patterns: readonly string[], hosts: readonly string[]): boolean {
+  return isOneOf(
+    patterns.map((pattern) => pattern.toLowerCase()),
+    hosts,
   );
 }
 
@@ -35,7 +40,7 @@ function hasExtension({ extensions }: Certificate, required: string): boolean {
   if (found === undefined || pattern.length === 0) return false;
   return isHex
     ? isLike(pattern.join(':').toLowerCase(), found.hex)
-    : found.text !== '' && isLike(pattern.join(':'), found.text);
+    : isLike(pattern.join(':'), found.text);
 }
 
 /** Metadata about the client's certificate for its token, under Vault's names. */

@@ -20,8 +20,10 @@ import {
   readCertificate as readX509,
   respondersIn,
   subjectKeyIdIn,
+  tags,
+  textOf,
 } from '../../../formats/x509/index.ts';
-import { derInside, hex, latin1Text } from '../../../lib/index.ts';
+import { derInside, derValues, hex, latin1Text } from '../../../lib/index.ts';
 
 /** Extensions that are evaluated. Any other critical extension makes a certificate unusable (RFC 5280 4.2). */
 const UNDERSTOOD: ReadonlySet<string> = new Set([
@@ -105,7 +107,13 @@ function faultOf(
 
 /** Returns an extension's value. A text is also returned without its DER tag and length. */
 function valueOf(value: Uint8Array): { readonly text: string; readonly hex: string } {
-  const bytes = Buffer.from(value);
-  const isText = [0x0c, 0x13, 0x16].includes(bytes[0] ?? 0) && bytes[1] === bytes.length - 2;
-  return { text: isText ? bytes.toString('utf8', 2) : '', hex: bytes.toString('hex') };
+  const other = { text: '', hex: hex(value) };
+  // Most extensions are no text, and an exception for each would slow down logins.
+  if ((value[0] ?? 0) < tags.utf8String || (value[0] ?? 0) >= tags.sequence) return other;
+  try {
+    const [only, more] = derValues(value);
+    return only === undefined || more !== undefined ? other : { ...other, text: textOf(only) };
+  } catch {
+    return other;
+  }
 }
