@@ -67,6 +67,8 @@ describe('a login by a signed token', () => {
       policies: ['default', 'team'],
       metadata: { role: 'mapped', mail: 'a@b', org: '7' },
     });
+    const { data } = (await http.ask(`GET /v1/identity/entity/id/${json.auth.entity_id}`)).json;
+    expect(data.aliases[0].metadata).toEqual(json.auth.metadata);
   });
 
   it.each<[string, Claims]>([
@@ -143,6 +145,10 @@ describe('a login by a signed token', () => {
     expect(provider.asked).not.toContain('/mine');
   });
 
+  it('tries the keys of the issuer for an empty key id', async () => {
+    expect((await login(await provider.sign(good, { kid: '' }))).status).toBe(200);
+  });
+
   it('works with keys in PEM, whatever key id the token names', async () => {
     const pairs = [1, 2].map(() => generateKeyPairSync('rsa', { modulusLength: 2048 }));
     const jwt_validation_pubkeys = pairs.map(({ publicKey }) =>
@@ -193,10 +199,12 @@ describe('a login by a signed token', () => {
     expect(await statusOf({ exp: seconds() - 30 }, 'usual')).toBe(200);
   });
 
-  it('is refused if the issuer only refers to the groups instead of listing them', async () => {
+  it('is refused unless the issuer lists the groups', async () => {
     await role('grouped', { groups_claim: 'groups' });
     expect(await statusOf({ groups: ['ops'] }, 'grouped')).toBe(200);
-    expect(await statusOf({}, 'grouped')).toBe(200);
+    expect(await statusOf({ groups: [] }, 'grouped')).toBe(200);
+    for (const groups of [undefined, null, [{ name: 'ops' }]])
+      expect(await statusOf({ groups }, 'grouped')).toBe(400);
     const elsewhere = {
       _claim_names: { groups: 'src1' },
       _claim_sources: { src1: { endpoint: 'https://graph.example/me/getMemberObjects' } },
@@ -238,7 +246,7 @@ describe('a login by a signed token', () => {
     const tokens: Record<string, string> = {};
     for (const [name, more] of Object.entries({ plain: {}, grouped: { groups_claim: 'groups' } })) {
       await role(name, { token_period: period, ...more });
-      const { json } = await login(await provider.sign(good), name);
+      const { json } = await login(await provider.sign({ ...good, groups: [] }), name);
       tokens[name] = json.auth.client_token as string;
     }
     const renew = async (name: string) =>
@@ -310,6 +318,7 @@ describe('a login with a browser', () => {
   const redirect_uri = 'http://localhost:8250/oidc/callback';
   beforeEach(async () => {
     provider.forged = {};
+    provider.person = { sub: 'u1', groups: [] };
     await http.ask('POST /v1/auth/oidc/role/all', {
       user_claim: 'sub',
       allowed_redirect_uris: redirect_uri,

@@ -1,7 +1,6 @@
 import type { JWTPayload } from 'jose';
-import { claimsIn } from '../../../formats/claims/index.ts';
+import { claimInside, claimsIn } from '../../../formats/claims/index.ts';
 import { type ProofContext, wrongCredentials } from '../../../vault/index.ts';
-import { hasExternalGroups } from '../jwt/claims.ts';
 import { verifiedClaims } from '../jwt/verify.ts';
 import type { AzureConfig } from './config.ts';
 import type { TenantKeys } from './tenant-keys.ts';
@@ -64,7 +63,9 @@ export async function callerOf(
   const objectId = claims['oid'];
   if (typeof objectId !== 'string' || objectId === '')
     throw wrongCredentials('The token names no service principal (oid)');
-  if (hasExternalGroups({ groupsClaim: 'groups' }, claims))
+  // From 200 groups on, Entra only says where they are. A login without them would escape policies that deny access.
+  const hasMore = claimInside(claims, ['_claim_names', 'groups']) ?? claims['hasgroups'];
+  if (claims['groups'] === undefined && hasMore)
     throw wrongCredentials('The caller is in more groups than fit into the token');
   const { groups } = claims;
   return {

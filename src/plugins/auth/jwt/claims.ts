@@ -1,7 +1,6 @@
 import {
   type Claims,
   claimAt,
-  claimInside,
   claimText,
   claimValues,
   subjectName,
@@ -43,10 +42,6 @@ export function identityOf(role: JwtRole, claims: Claims): ClaimedIdentity {
     throw wrongCredentials(
       `The token has no claim ${role.userClaim}, the user_claim of the role, or it is not an exact name`,
     );
-  if (hasExternalGroups(role, claims))
-    throw wrongCredentials(
-      'The token does not list the groups, but only names an address for them',
-    );
   const metadata = Object.entries(parsed(role.claimMappings)).flatMap(([claim, to]) => {
     const value = claimText(claimAt(claims, claim));
     return value === undefined ? [] : [[to, value]];
@@ -57,24 +52,20 @@ export function identityOf(role: JwtRole, claims: Claims): ClaimedIdentity {
     ...(/^\/?sub$/.test(role.userClaim) && name.includes('@') ? { isCaseSensitive: true } : {}),
     ...(user instanceof LongNumber ? { misreadAs: String(Number(name)) } : {}),
     metadata: Object.fromEntries(metadata) as Record<string, string>,
-    groups:
-      role.groupsClaim === ''
-        ? undefined
-        : claimValues(claimAt(claims, role.groupsClaim)).map(String),
+    groups: role.groupsClaim === '' ? undefined : groupsIn(claimAt(claims, role.groupsClaim)),
   };
 }
 
 /**
- * Some issuers replace a long list of groups with the address where it can be queried (OpenID Connect Core 1.0, 5.6.2;
- * Entra from 200 groups on). A login without the groups would lose rights, but also escape policies that deny access.
+ * A login without its groups would escape policies that deny access. Issuers leave them out if the caller does not ask
+ * for their scope, or if they are too many (OpenID Connect Core 1.0, 5.6.2; Entra from 200 groups on).
  */
-export function hasExternalGroups(
-  { groupsClaim }: Pick<JwtRole, 'groupsClaim'>,
-  claims: Claims,
-): boolean {
-  if (groupsClaim === '' || claimAt(claims, groupsClaim) !== undefined) return false;
-  return (
-    claimInside(claims, ['_claim_names', groupsClaim]) !== undefined || claims['hasgroups'] === true
+function groupsIn(claim: unknown): readonly string[] {
+  const names = claimValues(claim).map(claimText);
+  if (claim !== undefined && claim !== null && names.every((name) => name !== undefined))
+    return names;
+  throw wrongCredentials(
+    'The token does not list names in the groups_claim of the role: the issuer must send it, even if it is empty',
   );
 }
 

@@ -32,7 +32,7 @@ export function grantTo(
     meta: { ...person.metadata, role: name },
     displayName: `${mount.type}-${person.name}`,
     subject,
-    alias: person,
+    alias: { ...person, metadata: { role: name, ...person.metadata } },
     ...(groups === undefined ? {} : { groups }),
   };
 }

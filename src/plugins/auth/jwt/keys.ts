@@ -167,5 +167,7 @@ async function configuredKeys(pems: readonly string[]): Promise<Keys> {
 /** Imports the library on demand, so a node starts without it. */
 async function keySet(keys: readonly unknown[]): Promise<JWTVerifyGetKey> {
   const { createLocalJWKSet } = await import('jose');
-  return createLocalJWKSet({ keys } as JSONWebKeySet);
+  const find = createLocalJWKSet({ keys } as JSONWebKeySet);
+  // An empty key id names no key.
+  return ({ kid, ...header }, token) => find(kid ? { ...header, kid } : header, token);
 }
