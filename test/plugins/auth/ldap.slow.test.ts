@@ -103,6 +103,22 @@ describe.skipIf(!hasDirectory)('a login with a directory', () => {
     expect(json.auth.policies).toEqual(['default', 'p0', 'p1', 'p2', 'p3', 'people']);
   });
 
+  it('names a group by its entry if it lacks groupattr, and has a default for an empty userfilter', async () => {
+    const { groupfilter, userfilter } = (await http.ask('GET /v1/auth/ldap/config')).json.data;
+    await http.ask('POST /v1/auth/ldap/groups/ana', { policies: 'of-a-namesake' });
+    await configure({
+      userfilter: '',
+      groupdn: directory.base,
+      groupfilter: '(|(member={{.UserDN}})(uid={{.Username}}))',
+      groupattr: 'memberOf',
+    });
+    const { json } = await login('ana', 'right');
+    const groupdn = `ou=groups,${directory.base}`;
+    await configure({ userfilter, groupdn, groupfilter, groupattr: 'cn' });
+    await http.ask('DELETE /v1/auth/ldap/groups/ana');
+    expect(json.auth.policies).toEqual(['admins', 'default', 'own', 'people']);
+  });
+
   it('gives the policies of the mount, of the person and of their groups', async () => {
     const { json } = await login('ana', 'right');
     expect(json.auth.policies).toEqual(['admins', 'default', 'own', 'people']);

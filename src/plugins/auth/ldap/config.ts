@@ -119,7 +119,9 @@ export interface DirectoryRules {
 export type ReachedLdap = LdapConfig & ReachedDirectory;
 
 export function reached(egress: Egress, config: LdapConfig): ReachedLdap {
-  return { ...config, reach: egress.reach(config, urlsOf(config)) };
+  // As in Vault, an empty filter stands for the default one.
+  const userfilter = config.userfilter || defaults.userfilter;
+  return { ...config, userfilter, reach: egress.reach(config, urlsOf(config)) };
 }
 
 export const ldapConfig = new MountSetting<LdapConfig>({

@@ -1,5 +1,5 @@
 import type { Client, Entry } from 'ldapts';
-import { readDn } from '../../../formats/ldap-names/index.ts';
+import { dnKey, readDn } from '../../../formats/ldap-names/index.ts';
 import type { StrongroomError } from '../../../lib/index.ts';
 import { resultCodeOf, resultCodes } from '../../../outbound/ldap/index.ts';
 import { pluginError, withCheck } from '../../../vault/index.ts';
@@ -29,9 +29,7 @@ export async function groupsOf(
   const found = await search.catch((error: unknown) => {
     throw resultCodeOf(error) === resultCodes.sizeLimitExceeded ? incomplete() : error;
   });
-  const names = new Set(
-    found.flatMap((entry) => allTextsOf(entry, groupattr).map((text) => groupName(entry, text))),
-  );
+  const names = new Set(found.flatMap((entry) => namesIn(entry, groupattr, dn)));
   if (names.size > GROUPS_MAX) throw incomplete();
   return [...names];
 }
@@ -57,6 +55,13 @@ async function filteredGroups(
     if (found.length > GROUPS_MAX) throw incomplete();
   }
   return found;
+}
+
+/** The groups that an entry names. Without the attribute, it is a group itself, unless it is the person. */
+function namesIn(entry: Entry, attribute: string, personDn: string): readonly string[] {
+  const texts = allTextsOf(entry, attribute);
+  const isUnnamed = texts.length === 0 && dnKey(entry.dn) !== dnKey(personDn);
+  return (isUnnamed ? [entry.dn] : texts).map((text) => groupName(entry, text));
 }
 
 /** Reads all values of an attribute. Active Directory sends long lists in ranges (MS-ADTS 3.1.1.3.1.3.3). */
