@@ -44,7 +44,8 @@ export async function startDirectory(given?: TestIdentity): Promise<Directory> {
   const schemas = ['core', 'cosine', 'inetorgperson', 'nis'];
   const lines = [
     ...schemas.map((one) => `include ${systemFile(`/etc/ldap/schema/${one}.schema`)}`),
-    // An attribute of Active Directory.
+    // Attributes of Active Directory.
+    "attributetype ( 1.2.840.113556.1.2.102 NAME 'memberOf' EQUALITY distinguishedNameMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.12 )",
     "attributetype ( 1.2.840.113556.1.4.656 NAME 'userPrincipalName' EQUALITY caseIgnoreMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.15 SINGLE-VALUE )",
     "attributetype ( 1.2.840.113556.1.4.90 NAME 'unicodePwd' SYNTAX 1.3.6.1.4.1.1466.115.121.1.40 SINGLE-VALUE )",
     // An attribute of 389 Directory Server.

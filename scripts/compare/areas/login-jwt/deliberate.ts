@@ -1,0 +1,120 @@
+import { isLike } from '../../../../src/lib/index.ts';
+import { hasTwin, ofAllLogins } from '../../logins/deliberate.ts';
+import type { Deliberate, Difference } from '../../search/index.ts';
+import type { Case } from './index.ts';
+
+/** The text of a value, as it stands in the JSON that was sent. */
+const textOf = (value: unknown) => String(value).replace(/^#(7)\.0$|^#/, '$1');
+const isText = (value: unknown) => typeof value === 'string' && !value.startsWith('#');
+
+const allows = ({ direction, vaultMessage }: Difference, refusal: RegExp) =>
+  direction === 'we allow' && refusal.test(vaultMessage);
+const refusesLogin = ({ direction, label }: Difference) =>
+  direction === 'we refuse' && label === 'log in';
+const leewayOf = ({ role }: Case, name: string) =>
+  ![undefined, 0, -1].includes(role[name] as number);
+
+const namesIn = ({ logins }: Case) =>
+  logins.flatMap(({ token: { claims } }) => [claims['sub'], claims['a~b']]);
+
+/** Whether the text of the claim that Vault names is one that the role binds it to. */
+function isBoundAsText({ vaultMessage, about }: Difference, { role }: Case): boolean {
+  const [, name = ''] = /claim "(.*)" does not match/.exec(vaultMessage) ?? [];
+  const bound = [Object(role['bound_claims'])[name]].flat();
+  const matches = role['bound_claims_type'] === 'glob' ? isLike : Object.is;
+  return [about.claims.org.id]
+    .flat()
+    .some((value) =>
+      bound.some((one) => !(isText(one) && isText(value)) && matches(textOf(one), textOf(value))),
+    );
+}
+
+export const deliberate: readonly Deliberate<Case>[] = [
+  ...ofAllLogins,
+  {
+    request: 'A JWT with numbers or booleans as its user, its groups or its bound claims',
+    vault: 'mostly refuses it',
+    ours: 'reads them as text',
+    why: 'every digit counts, so two values never become one',
+    matches: (one) =>
+      (allows(one, /could not be converted to string/) &&
+        one.about.alias === textOf(one.about.claims.org.id)) ||
+      (allows(one, /does not match any associated/) && isBoundAsText(one, one.input)) ||
+      allows(one, /^value \d+ in groups claim|claim is not a string|expected a string/) ||
+      (allows(one, /./) && one.about.claims?.aud === 7),
+  },
+  {
+    request: 'JWT subjects that differ only in letter case',
+    vault: 'share an entity',
+    ours: 'get two, except for e-mail addresses outside `sub`',
+    why: 'the issuer may have given them to two people',
+    matches: ({ label, at, ours, vault, about, input }) =>
+      at === 'alias'
+        ? hasTwin(ours, [vault])
+        : label === 'entity' &&
+          at.startsWith('metadata.') &&
+          [about.claims.sub, about.claims.org.id].some((name) => hasTwin(name, namesIn(input))),
+  },
+  {
+    request: 'A name of a claim that begins with `/`',
+    vault: 'is only a JSON pointer, and for `user_claim` only with `user_claim_json_pointer`',
+    ours: 'is the claim of that name, or else a pointer',
+    why: 'either way, the issuer has signed the value',
+    matches: (one) =>
+      allows(one, /"\/slash"/) ||
+      (allows(one, /^claim "\/.*" not found/) && !one.input.role['user_claim_json_pointer']) ||
+      (one.at.startsWith('metadata.') &&
+        one.vault === undefined &&
+        Object(one.input.role['claim_mappings'])['/slash'] === one.at.slice('metadata.'.length)),
+  },
+  {
+    request: '`expiration_leeway` and `not_before_leeway`',
+    vault: 'only stand in for a missing `exp` or `nbf`',
+    ours: 'also extend these times, and a missing start is not derived from `exp`',
+    why: 'the role asks for that time, and by default only `clock_skew_leeway` applies',
+    matches: (one) =>
+      (allows(one, /token is expired/) && leewayOf(one.input, 'expiration_leeway')) ||
+      (allows(one, /not yet valid|issued in the future/) &&
+        (leewayOf(one.input, 'not_before_leeway') ||
+          (one.about.times.nbf ?? one.about.times.iat) === undefined)),
+  },
+  {
+    request: '`claim_mappings` to `role` or to an unusual name, or of other values than texts',
+    vault: 'refuses the role or the login',
+    ours: 'maps single values, and leaves out the others',
+    why: "a template without a value grants nothing, and the token's `role` stays its own",
+    matches: (one) =>
+      allows(one, /^metadata key "role" is reserved|^invalid alias metadata/) ||
+      (allows(one, /^error converting claim/) &&
+        (!isText(one.about.claims.org.id) || one.vaultMessage.includes("'/org'"))),
+  },
+  {
+    request: 'A JWT without a text in `sub`, or whose `typ` is neither a JWT nor an access token',
+    vault: 'logs in',
+    ours: '400',
+    why: 'tokens for other purposes, such as a logout, must not log in (RFC 8725 3.11)',
+    matches: (one) =>
+      refusesLogin(one) &&
+      (!one.about.claims.sub ||
+        !isText(one.about.claims.sub) ||
+        ['JOSE', 'logout+jwt'].includes(one.about.header.typ)),
+  },
+  {
+    request: 'A JWT role without `bound_audiences`, or with a bound claim that nothing can match',
+    vault: 'often stored',
+    ours: '400',
+    why: 'it would accept tokens for other services, or none at all',
+    matches: ({ direction, message }) =>
+      direction === 'we refuse' && /^'bound_(?:audiences' must be set|claims' must)/.test(message),
+  },
+  {
+    request: "Renewing a token whose JWT the role's claims no longer accept",
+    vault: 'renews it',
+    ours: '400',
+    why: 'narrowing a role must end the tokens of those who are left out',
+    matches: ({ label, direction, input }) =>
+      label === 'renew' &&
+      direction === 'we refuse' &&
+      Object.keys(input.change).some((name) => /^bound_[sa]|claim/.test(name)),
+  },
+];
