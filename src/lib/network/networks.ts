@@ -41,6 +41,7 @@ export function canonicalNetwork(text: string): string | undefined {
 export class Networks {
   readonly #list = new BlockList();
   readonly #networks: readonly string[];
+  readonly #hasWide: boolean = false;
 
   /** @throws RangeError that names the first invalid entry. */
   constructor(networks: readonly string[]) {
@@ -50,13 +51,17 @@ export class Networks {
       if (network === undefined)
         throw new RangeError(`${JSON.stringify(text)} is not a network: write 10.0.0.0/8`);
       this.#list.addSubnet(network.address, network.bits, network.family);
+      this.#hasWide ||= isWide(network);
     }
   }
 
   has(address: string): boolean {
     const plain = unmapped(address);
     const family = isIP(plain);
-    return family !== 0 && this.#list.check(plain, family === 4 ? 'ipv4' : 'ipv6');
+    if (family === 0 || !this.#list.check(plain, family === 4 ? 'ipv4' : 'ipv6')) return false;
+    if (family === 6 || !this.#hasWide) return true;
+    // The list also finds an IPv4 address in "::/0", which contains its mapped form, but means only IPv6.
+    return new Networks(this.#networks.filter((text) => !isWide(readNetwork(text)))).has(plain);
   }
 
   /** Whether one of the networks contains a whole other one. */
@@ -66,6 +71,11 @@ export class Networks {
     const isWider = (outer: string) => (readNetwork(outer)?.hostBits ?? 0) >= inner.hostBits;
     return new Networks(this.#networks.filter(isWider)).has(inner.address);
   }
+}
+
+/** Whether a network is larger than all of IPv4. */
+function isWide(network: Network | undefined): boolean {
+  return (network?.hostBits ?? 0) > 32;
 }
 
 /** Where a program's own identity counts. */

@@ -13,6 +13,11 @@ it('a network is within itself, but not within one of its halves', () => {
   expect(areWithin(['192.0.2.0/25'], ['192.0.2.0/24'])).toBe(false);
 });
 
+it('an IPv4 network is within its mapped form, but not within all of IPv6', () => {
+  expect(areWithin(['::/0', '::ffff:192.0.2.0/120'], ['192.0.2.0/24', '::1'])).toBe(true);
+  expect(areWithin(['::/0', '10.0.0.0/8'], ['192.0.2.0/24'])).toBe(false);
+});
+
 it('"." and ".." are never names', () => {
   const form = namesLike(/^[a-z.]+$/, 'letters and dots');
   expect(['.', '..', 'a.b', 'A'].map((name) => form.isName(name))).toEqual([
