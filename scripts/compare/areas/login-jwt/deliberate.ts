@@ -56,6 +56,14 @@ export const deliberate: readonly Deliberate<Case>[] = [
           [about.claims.sub, about.claims.org.id].some((name) => hasTwin(name, namesIn(input))),
   },
   {
+    request: 'A group in a JWT with spaces around its name',
+    vault: 'is another group',
+    ours: 'is the same, as in another letter case',
+    why: "a space in the issuer's mapping must not lose a `deny`",
+    matches: ({ at, ours, about }) =>
+      at === 'groups' && String(about.claims.groups) === ' ops' && String(ours) === 'ops',
+  },
+  {
     request: 'A name of a claim that begins with `/`',
     vault: 'is only a JSON pointer, and for `user_claim` only with `user_claim_json_pointer`',
     ours: 'is the claim of that name, or else a pointer',
