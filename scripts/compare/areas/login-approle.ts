@@ -142,6 +142,27 @@ const deliberate: readonly Deliberate<Case>[] = [
     matches: ({ vaultMessage }) => vaultMessage.startsWith('bind_secret_id is not set'),
   },
   {
+    request: 'An AppRole login that is refused for its address',
+    vault: 'may take a use of the secret id',
+    ours: 'takes none',
+    why: 'no token was issued, and others must not use up the secret id',
+    matches: ({ label, about, vaultMessage }) =>
+      about.hasRefusedUse &&
+      (label === 'stored secret id' || vaultMessage === 'invalid role or secret ID'),
+  },
+  {
+    request: 'A login outside `token_bound_cidrs` of a role with `bind_secret_id=false`',
+    vault: 'gets a token',
+    ours: '400',
+    why: 'the networks are all that the login proves',
+    matches: ({ label, direction, input }) =>
+      label === 'log in' &&
+      direction === 'we refuse' &&
+      [/"bind_secret_id":"?false/, /"token_bound_cidrs":\[?"[^"]/].every((setting) =>
+        setting.test(JSON.stringify(input)),
+      ),
+  },
+  {
     request: 'Spaces around a custom role id or secret id',
     vault: 'stores them, so no login matches',
     ours: 'refuses the role id, and trims the secret id',
@@ -156,13 +177,13 @@ const deliberate: readonly Deliberate<Case>[] = [
   },
   {
     request:
-      'A single address as a network of AppRole, empty metadata, or the same `local_secret_ids` again',
+      'A single address as a network of AppRole, empty metadata or networks, or the same `local_secret_ids` again',
     vault: '400 or 500',
     ours: 'accepted',
     why: 'each has only one meaning',
     matches: ({ direction, vaultMessage }) =>
       direction === 'we allow' &&
-      /invalid CIDR address: 127.0.0.1$|invalid value for key|^local_secret_ids can/.test(
+      /invalid CIDR address: 127.0.0.1$|invalid value for key|^missing (?:token_)?bound_cidr|^local_secret_ids can/.test(
         vaultMessage,
       ),
   },
@@ -269,9 +290,9 @@ async function play({ role, roleId: firstId, steps }: Case, side: Side): Promise
         };
         const options = {
           from: mount.addressIn(step.network),
-          about: { ...step, isPadded: isPadded(secret) },
+          about: { ...step, ...stateOf(secret) },
         };
-        await mount.login('login', body, options);
+        if (!(await mount.login('login', body, options))) secret.wasRefused = true;
         break;
       }
       case 'look up':
@@ -283,7 +304,7 @@ async function play({ role, roleId: firstId, steps }: Case, side: Side): Promise
         side.observe(
           'stored secret id',
           { ...limitsIn(data), metadata: data.metadata ?? {} },
-          { isPadded: isPadded(secrets[step.secret]) },
+          stateOf(secrets[step.secret]),
         );
         break;
       }
@@ -293,8 +314,8 @@ async function play({ role, roleId: firstId, steps }: Case, side: Side): Promise
   }
 }
 
-function isPadded(secret: Reply['data']): boolean {
-  return /^\s/.test(secret?.secret_id ?? '');
+function stateOf({ secret_id = '', secret_id_num_uses, wasRefused }: Reply['data'] = {}) {
+  return { isPadded: /^\s/.test(secret_id), hasRefusedUse: wasRefused && secret_id_num_uses > 0 };
 }
 
 function limitsIn(data: Reply['data']) {

@@ -2,9 +2,11 @@ import type { Deliberate } from '../search/index.ts';
 
 /** Whether another login has a name that differs only in letter case. Vault then keeps the alias of the first. */
 export const hasTwin = (name: unknown, others: readonly unknown[]): boolean =>
-  others.some(
-    (other) => other !== name && String(other).toLowerCase() === String(name).toLowerCase(),
-  );
+  others.some((other) => other !== name && folded(other) === folded(name));
+
+/** Go turns "İ" into "i", and JavaScript keeps its dot. */
+export const folded = (name: unknown): string =>
+  String(name).toLowerCase().replaceAll('i\u0307', 'i');
 
 /** The deliberate differences of all auth methods. */
 export const ofAllLogins: readonly Deliberate[] = [
@@ -34,6 +36,17 @@ export const ofAllLogins: readonly Deliberate[] = [
     why: 'its tokens could not have the limit that it names',
     matches: ({ direction, message }) =>
       direction === 'we refuse' && /^'token_(?:type|ttl)' cannot be/.test(message),
+  },
+  {
+    request: 'Renewing a token whose role has got a lower `token_explicit_max_ttl`',
+    vault: 'keeps the limit of the login',
+    ours: 'applies the lower one',
+    why: 'a renewal grants no more than a new login would',
+    matches: ({ label, at, ours, vault, input }) =>
+      label === 'renewed token' &&
+      at === 'ttl' &&
+      ours < vault &&
+      /"(?:change|body)":\{[^}]*"token_explicit_max_ttl":[^0]/.test(JSON.stringify(input)),
   },
   {
     request: 'Renewing a token whose role no longer grants all its policies',

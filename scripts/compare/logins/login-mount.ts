@@ -115,7 +115,7 @@ export class LoginMount {
   }
 
   /** Logs in, and records who the caller then is. Deliberate differences also see the name of the alias. */
-  async login(path: string, body: unknown, options: RequestOptions): Promise<void> {
+  async login(path: string, body: unknown, options: RequestOptions): Promise<boolean> {
     const side = this.#side;
     const caller = { token: '', from: this.addressIn(1), ...options };
     const { ok, message, auth } = await side.send('POST', `${this.path}/${path}`, body, caller);
@@ -123,7 +123,7 @@ export class LoginMount {
     const about = { ...Object(options.about), alias: entity.alias };
     this.#latest = { auth, about };
     side.verdict('log in', ok, message, { ...options, about });
-    if (!ok) return;
+    if (!ok) return false;
     const { data } = await side.must('POST', 'auth/token/lookup', { token: auth.client_token });
     side.observe('token', {
       policies: sorted(auth.token_policies),
@@ -137,6 +137,7 @@ export class LoginMount {
       networks: sorted(data.bound_cidrs?.map(networkText)),
     });
     side.observe('entity', entity);
+    return true;
   }
 
   /** Renews the token of the latest login, which must not be a probe. Root asks, so its uses and networks don't matter. */

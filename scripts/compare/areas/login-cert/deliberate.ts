@@ -85,6 +85,17 @@ export const deliberate: readonly Deliberate<Case>[] = [
       isDeepStrictEqual(about.client, logins.at(-1)?.client),
   },
   {
+    request: 'A role that trusts a single client certificate',
+    vault: 'also checks the CAs that the client sends',
+    ours: 'checks only that certificate',
+    why: 'the client could leave them out',
+    matches: ({ direction, vaultMessage, about, input: { roles, logins } }) =>
+      direction === 'we allow' &&
+      vaultMessage.startsWith("failed to verify client's certificate") &&
+      roles.some(({ trusts }) => trusts[0] === 'client') &&
+      isDeepStrictEqual(about.client, logins.at(-1)?.client),
+  },
+  {
     request: 'A login below a CA with name constraints',
     vault: 'ignores the common name, and refuses a URI without a host under any constraint',
     ours: 'also checks a common name that is a host name, and each name only by its own form',

@@ -66,10 +66,12 @@ export const deliberate: readonly Deliberate<Case>[] = [
   {
     request: 'A name of a claim that begins with `/`',
     vault: 'is only a JSON pointer, and for `user_claim` only with `user_claim_json_pointer`',
-    ours: 'is the claim of that name, or else a pointer',
+    ours: 'is the claim of that name, or else a pointer as in RFC 6901',
     why: 'either way, the issuer has signed the value',
     matches: (one) =>
       allows(one, /"\/slash"/) ||
+      (JSON.stringify(one.input.role).includes('/list/00') &&
+        (refusesLogin(one) || (one.at.startsWith('metadata.') && one.ours === undefined))) ||
       (allows(one, /^claim "\/.*" not found/) && !one.input.role['user_claim_json_pointer']) ||
       (one.at.startsWith('metadata.') &&
         one.vault === undefined &&

@@ -1,4 +1,4 @@
-import { ofAllLogins } from '../../logins/deliberate.ts';
+import { folded, ofAllLogins } from '../../logins/deliberate.ts';
 import type { Deliberate, Difference } from '../../search/index.ts';
 import type { Case } from './index.ts';
 
@@ -16,15 +16,15 @@ export const deliberate: readonly Deliberate<Case>[] = [
     matches(one) {
       const { at, ours, vault, about, direction } = one;
       const isOtherName = about.typed?.toLowerCase() !== about.name?.toLowerCase();
-      if (direction === 'we allow') return about.typed?.endsWith(' ');
+      if (direction === 'we allow' && one.label === 'log in') return about.typed?.endsWith(' ');
       if (/^metadata\.(?:raw|effective)Username$/.test(at)) return true;
-      if (isGrant(one) || one.label === 'renew') return isOtherName;
-      const names = [about.typed, about.typed?.trim(), about.name].map((name) =>
-        name?.toLowerCase(),
-      );
+      const isRespelled = about.typed !== about.name || JSON.stringify(about).includes('İ');
+      if (isGrant(one)) return isOtherName || (isRespelled && onlyIn(vault, ours).length === 0);
+      if (one.label === 'renew') return isOtherName || (isRespelled && direction === 'we refuse');
+      const names = [about.typed, about.typed?.trim(), about.name].map(folded);
       return (
         ['alias', 'metadata.name', 'metadata.username', 'displayName'].includes(at) &&
-        (isOtherName || [ours, vault].every((name) => names.includes(name.toLowerCase())))
+        (isOtherName || [ours, vault].every((name) => names.includes(folded(name))))
       );
     },
   },
