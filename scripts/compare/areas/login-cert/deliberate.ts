@@ -96,6 +96,27 @@ export const deliberate: readonly Deliberate<Case>[] = [
       isDeepStrictEqual(about.client, logins.at(-1)?.client),
   },
   {
+    request: 'A role with a certificate that is not for clients',
+    vault: '400',
+    ours: 'stored with a warning',
+    why: 'nobody can log in with it',
+    matches: ({ direction, vaultMessage }) =>
+      direction === 'we allow' && vaultMessage.startsWith('nonCA certificates should have'),
+  },
+  {
+    request: 'A login with a URI of a subdomain of the host that its CA permits',
+    vault: 'logs in',
+    ours: '400',
+    why: 'a constraint for URIs without a leading dot names one host (RFC 5280 4.2.1.10)',
+    matches: (one) =>
+      one.direction !== 'we allow' &&
+      judged(
+        ({ client }, { authorities }) =>
+          JSON.stringify(authorities).includes('"permits":"uri:') &&
+          String(client.names).includes('//web.shop.example'),
+      )(one),
+  },
+  {
     request: 'A login below a CA with name constraints',
     vault: 'ignores the common name, and refuses a URI without a host under any constraint',
     ours: 'also checks a common name that is a host name, and each name only by its own form',
