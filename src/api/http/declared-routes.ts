@@ -98,8 +98,10 @@ function handlerOf(operation: OperationFace, verb: Verb, path: string): Route['h
   // A request that creates something is refused with the rule for names, which helps more.
   const isLookup = operation.capability !== 'create-or-update' && !isListing(verb);
   const names = inPath.filter((field) => isLookup && request[field]?.isName === true);
+  const defaults = Object.entries(http.defaultsAt?.[path] ?? {});
   return (c: RouteCall) => {
     const payload = payloadOf(c);
+    for (const [field, value] of defaults) payload[field] ??= value;
     if (otherFields?.when(payload) === true) {
       const others = c.fields.unread.filter(
         (field) => ![...inPath, ...otherFields.except].includes(field.name),

@@ -2,6 +2,7 @@ import {
   addressText,
   derInside,
   derValues,
+  hex,
   latin1Text,
   readAddress,
   utf8Bytes,
@@ -14,6 +15,8 @@ import { dottedId } from './object-ids.ts';
 export interface OtherName {
   readonly id: string;
   readonly value: string;
+  /** Set if the value is no UTF8String, such as the GUID of a domain controller. It is then in hex. */
+  readonly isBinary?: true;
 }
 
 /** The subject's alternative names (RFC 5280 4.2.1.6). */
@@ -67,8 +70,9 @@ export function readAltNames(extension: Uint8Array): AltNames {
 function readOther(bytes: Uint8Array): OtherName {
   const [id, wrapped] = derValues(bytes);
   const [value] = derValues(wrapped?.content ?? new Uint8Array());
-  if (id === undefined || value?.tag !== tags.utf8String)
-    throw new RangeError('An otherName of the subject is not a string');
+  if (id === undefined || value === undefined) throw new RangeError('An otherName is truncated');
+  if (value.tag !== tags.utf8String)
+    return { id: dottedId(id.content), value: hex(value.whole), isBinary: true };
   return { id: dottedId(id.content), value: utf8Name(value.content) };
 }
 

@@ -14,14 +14,15 @@ import { dottedId, nameParts } from './object-ids.ts';
 /** The parts of a subject's name. */
 export type NameParts = Readonly<Partial<Record<keyof typeof nameParts, readonly string[]>>>;
 
-/** Encodes a name in DER (RFC 5280 4.1.2.4); values of the same part are in one set. */
+/** Encodes a name in DER (RFC 5280 4.1.2.4); as in Vault, the values of each part but the user id are in one set. */
 export function distinguishedName(parts: NameParts): Buffer {
   const written: Buffer[] = [];
   for (const [part, id] of Object.entries(nameParts)) {
     const values = parts[part as keyof typeof nameParts];
     if (values === undefined || values.length === 0) continue;
     const attributes = [...new Set(values)].map((value) => attribute(id, value));
-    written.push(set(...attributes.sort(compareBytes)));
+    if (id === nameParts.userId) written.push(...attributes.map((one) => set(one)));
+    else written.push(set(...attributes.sort(compareBytes)));
   }
   return sequence(...written);
 }

@@ -15,9 +15,9 @@ export function listedConstraints(lists: ListedConstraints): NameConstraints {
     const dns = lists[`${side}DnsDomains`];
     const email = lists[`${side}EmailAddresses`];
     const uri = lists[`${side}UriDomains`];
-    // An exclusion such as "*.example.com" would match nothing. Permitted domains have always been taken as they are.
+    // An exclusion such as "*.example.com" would match nothing. As a permitted domain, it allows just that wildcard.
     const domains = [
-      ...(side === 'excluded' ? dns : []),
+      ...dns.map((one) => (side === 'permitted' ? one.replace(/^\*\./, '') : one)),
       ...uri,
       ...email.map((one) => one.replace(MAILBOX, '')),
     ];

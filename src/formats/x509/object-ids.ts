@@ -1,14 +1,14 @@
 import { asBuffer } from '../../lib/index.ts';
 
-/** The parts of a name (X.520, RFC 4519), in the order in which they are written. */
+/** The parts of a name (X.520, RFC 4519), in the order in which Vault writes them. */
 export const nameParts = {
   country: '2.5.4.6',
-  organization: '2.5.4.10',
-  ou: '2.5.4.11',
-  locality: '2.5.4.7',
   province: '2.5.4.8',
+  locality: '2.5.4.7',
   streetAddress: '2.5.4.9',
   postalCode: '2.5.4.17',
+  organization: '2.5.4.10',
+  ou: '2.5.4.11',
   commonName: '2.5.4.3',
   serialNumber: '2.5.4.5',
   userId: '0.9.2342.19200300.100.1.1',

@@ -1,6 +1,8 @@
 import { isIP } from 'node:net';
 import type { AltNames, OtherName } from '../../../formats/x509/index.ts';
 import {
+  asciiHost,
+  canonicalAddress,
   invalidRequest,
   isLike,
   Networks,
@@ -46,22 +48,22 @@ export function allowNames(role: Role, wanted: WantedNames, requester: Requester
     );
   if (/\p{Cc}/u.test(commonName)) throw refused(`common name ${quotedName(commonName)}`);
   if (commonName !== '' && !isCommonNameAllowed(role, commonName, domains))
-    throw refused(`common name ${quotedName(commonName)}`);
+    throw refused(`common name ${quotedName(commonName)}${isValidName(commonName) ? '' : INVALID}`);
   const inSans = wanted.isCommonNameAlt ? [commonName] : [];
   const isAddress = (name: string) => isIP(name) !== 0;
-  const isEmail = (name: string) => name.includes('@');
+  const isEmail = (name: string) => /^\S*@\S*$/.test(name);
   // Only a common name may be free text. It is then left out of the alternative names.
   const dns = [...inSans.filter((name) => readHostName(name) !== undefined), ...altNames.dns]
     .filter((name) => !isAddress(name))
     .map((name) => {
-      const host = readHostName(name);
+      const host = role.enforceHostnames ? readHostName(name) : readDnsName(name);
       if (host !== undefined && domains.allow(host)) return host;
-      throw refused(`host name ${quotedName(name)}`);
+      throw refused(`host name ${quotedName(name)}${host === undefined ? INVALID : ''}`);
     });
   const emails = [...inSans.filter(isEmail), ...altNames.emails].map((name) => {
     const address = emailOf(name);
     if (address !== undefined && domains.allow(address)) return address;
-    throw refused(`email address ${quotedName(name)}`);
+    throw refused(`email address ${quotedName(name)}${address === undefined ? INVALID : ''}`);
   });
   // Some programs would accept an IP address among the host names, so it is checked as an address.
   const ips = [...inSans, ...altNames.dns].filter(isAddress).concat(altNames.ips);
@@ -71,12 +73,18 @@ export function allowNames(role: Role, wanted: WantedNames, requester: Requester
     altNames: {
       dns: unique(dns),
       emails: unique(emails),
-      ips: allowAddresses(role, unique(ips)),
+      ips: allowAddresses(role, unique(ips.map(canonicalAddress))),
       uris: allowUris(role, unique(altNames.uris), requester),
       others: allowOthers(role, altNames.others),
     },
   };
 }
+
+const INVALID = ': it is not valid in a certificate, so programs would read it differently';
+
+/** Whether a common name is valid in a certificate, or is free text that no program takes for a host or mailbox. */
+const isValidName = (name: string): boolean =>
+  !/^\S*[.@]\S*$/.test(name) || Boolean(readHostName(name) ?? emailOf(name) ?? isIP(name));
 
 function isCommonNameAllowed(role: Role, name: string, domains: Domains): boolean {
   const kinds = role.cnValidations;
@@ -89,8 +97,13 @@ function isCommonNameAllowed(role: Role, name: string, domains: Domains): boolea
   return !role.enforceHostnames && !name.includes('*') && domains.allow(name.toLowerCase());
 }
 
+/** Like `readHostName`, but also for the names with "_" that Windows domains and services have. */
+export function readDnsName(name: string): string | undefined {
+  return readHostName(name.replaceAll('_', 'x')) && (asciiHost(name) || undefined);
+}
+
 /** Normalizes the host of an e-mail address; undefined if the address is invalid. */
-function emailOf(name: string): string | undefined {
+export function emailOf(name: string): string | undefined {
   const [user = '', domain = '', ...more] = name.split('@');
   const host = readHostName(domain);
   const isUser = /^[\w.!#$%&'*+/=?^`{|}~-]{1,64}$/.test(user);
@@ -130,7 +143,9 @@ class Domains {
     const { displayName } = this.#requester;
     const hasName = role.allowTokenDisplayname && displayName !== '';
     if (hasName && (name === displayName || isOf(displayName.toLowerCase()))) return true;
-    return filled(role.allowedDomains, role.allowedDomainsTemplate, this.#requester)
+    // Templates stay as they are, because the conversion could turn a requester's value into another name, or a "*".
+    const listed = role.allowedDomains.map((one) => (!one.includes('{{') && asciiHost(one)) || one);
+    return filled(listed, role.allowedDomainsTemplate, this.#requester)
       .map((domain) => domain.toLowerCase())
       .some((domain) => domain !== '' && (isOf(domain) || this.#isLike(domain, name, host)));
   }
@@ -170,22 +185,25 @@ function allowUris(role: Role, uris: readonly string[], requester: Requester): r
   if (role.allowedUriSans.length === 0) throw invalidRequest('The role allows no URIs');
   const patterns = filled(role.allowedUriSans, role.allowedUriSansTemplate, requester);
   for (const uri of uris) {
-    if (!isPlainUri(uri))
-      throw invalidRequest(`${JSON.stringify(uri)} is not an absolute URI without relative parts`);
+    requirePlainUri(uri);
     const isAllowed = patterns.some(
       // A URI with a user name needs a pattern with one, because otherwise a pattern for the host could match the user
       // name.
-      (pattern) => isLikeUri(pattern, uri) && (pattern.includes('@') || !hasUser(uri)),
+      (pattern) =>
+        isLikeUri(pattern, uri) && (pattern === '*' || pattern.includes('@') || !hasUser(uri)),
     );
     if (!isAllowed) throw invalidRequest('The role does not allow this URI');
   }
   return uris;
 }
 
-/** Whether a URI has no relative parts. Programs may read "a/../b" as another path than the one that was allowed. */
-function isPlainUri(uri: string): boolean {
+/** Programs may read "a/../b" as another path than the one that was allowed. @throws StrongroomError `request.invalid` */
+export function requirePlainUri(uri: string): void {
   const isWritten = /^[a-z][a-z0-9+.-]*:[\x21-\x7e]+$/i.test(uri) && !/["<>\\^`{|}]/.test(uri);
-  return isWritten && !/(?:^|[/:])(?:\.|%2e){1,2}(?:[/?#]|$)/i.test(uri);
+  if (!isWritten || /(?:^|[/:])(?:\.|%2e){1,2}(?:[/?#]|$)/i.test(uri))
+    throw invalidRequest(
+      `${JSON.stringify(uri)} is not an absolute URI without relative parts and in ASCII, so programs would read it differently`,
+    );
 }
 
 /**
@@ -205,6 +223,7 @@ function isLikeUri(pattern: string, uri: string): boolean {
 const hasUser = (uri: string) => /^[^/]*\/\/[^/?#]*@/.test(uri);
 
 function allowOthers(role: Role, names: readonly OtherName[]): readonly OtherName[] {
+  requireTexts(names);
   const { allowedOtherSans: allowed } = role;
   if (allowed.length === 1 && allowed[0] === '*') return names;
   const patterns = allowed.map(otherNameOf);
@@ -217,6 +236,15 @@ function allowOthers(role: Role, names: readonly OtherName[]): readonly OtherNam
       );
   }
   return names;
+}
+
+/** @throws StrongroomError `request.invalid` for an other name that no role or policy could compare. */
+export function requireTexts(names: readonly OtherName[]): void {
+  const binary = names.find(({ isBinary }) => isBinary);
+  if (binary !== undefined)
+    throw invalidRequest(
+      `The other name of type ${binary.id} is not a string, so it cannot be checked`,
+    );
 }
 
 /** Parses a name such as "1.2.3;UTF8:text". @throws StrongroomError `request.invalid` */

@@ -1,12 +1,13 @@
 import {
   type AltNames,
-  addressBytes,
   distinguishedName,
   extensions,
   listedConstraints,
+  readAttributes,
 } from '../../../formats/x509/index.ts';
+import { readAddress } from '../../../lib/index.ts';
 import type { MessageOf } from '../../../vault/index.ts';
-import { otherNameOf, quotedName } from './allowed-names.ts';
+import { emailOf, otherNameOf, quotedName, readDnsName, requirePlainUri } from './allowed-names.ts';
 import { refused } from './errors.ts';
 import { type Life, lifeOf, type RequestedLife } from './life.ts';
 import type { authorityFields } from './messages.ts';
@@ -23,13 +24,17 @@ export function authorityNames(request: RequestedAuthority): {
 } {
   const { commonName, serialNumber, excludeCnFromSans } = request;
   const names = [...(excludeCnFromSans ? [] : [commonName]), ...request.altNames];
-  const isEmail = (name: string) => name.includes('@');
-  // The common name only becomes an alternative name if it looks like a host name, because an authority's is usually a
-  // title.
-  const isHost = (name: string) => /^[\w*-]+(?:\.[\w-]+)*$/.test(name);
-  const wrong = request.altNames.find((name) => !isEmail(name) && !isHost(name));
-  if (wrong !== undefined) throw refused(`${quotedName(wrong)} in alt_names is not a host name`);
-  for (const address of request.ipSans) requireAddress(address);
+  // The common name only becomes an alternative name if it is valid as one, because an authority's is usually a title.
+  const wrong = request.altNames.find(
+    (name) => !(readDnsName(name) ?? emailOf(name) ?? readAddress(name)),
+  );
+  if (wrong !== undefined)
+    throw refused(
+      `${quotedName(wrong)} in alt_names is not a host name, so programs would read it differently`,
+    );
+  const notAddress = request.ipSans.find((address) => readAddress(address) === undefined);
+  if (notAddress !== undefined) throw refused(`${JSON.stringify(notAddress)} is not an IP address`);
+  for (const uri of request.uriSans) requirePlainUri(uri);
   return {
     subject: distinguishedName({
       ...subjectOf(request),
@@ -37,21 +42,28 @@ export function authorityNames(request: RequestedAuthority): {
       serialNumber: serialNumber === '' ? [] : [serialNumber],
     }),
     altNames: {
-      dns: [...new Set(names.filter(isHost))],
-      emails: [...new Set(names.filter(isEmail))],
-      ips: request.ipSans,
+      dns: [...new Set(names.flatMap((name) => readDnsName(name) ?? []))],
+      emails: [...new Set(names.flatMap((name) => emailOf(name) ?? []))],
+      ips: [...new Set([...request.altNames.filter(readAddress), ...request.ipSans])],
       uris: request.uriSans,
       others: request.otherSans.map(otherNameOf),
     },
   };
 }
 
-function requireAddress(address: string): void {
-  try {
-    addressBytes(address);
-  } catch {
-    throw refused(`${JSON.stringify(address)} is not an IP address`);
-  }
+/**
+ * Returns the known name that has the same attributes as a new subject; otherwise the subject. A CA's next certificate
+ * needs their order and encoding, or clients find no chain from what it has issued.
+ */
+export function keptName(subject: Uint8Array, known: readonly Uint8Array[]): Uint8Array {
+  const contentOf = (name: Uint8Array) =>
+    JSON.stringify(
+      readAttributes(name)
+        .flat()
+        .map(({ id, text }) => `${id}=${text}`)
+        .sort(),
+    );
+  return known.find((name) => contentOf(name) === contentOf(subject)) ?? subject;
 }
 
 /** The last year that a certificate can name (RFC 5280 4.1.2.5). */

@@ -24,6 +24,7 @@ import {
 import { issuersConfig } from './pki-setting.ts';
 import { type IssuerRecord, type IssuerUsage, issuerUsages } from './records.ts';
 import { refIn, requireFreeName } from './references.ts';
+import { revoke } from './revocations.ts';
 
 /** A certificate authority of the mount. */
 export interface Issuer {
@@ -114,6 +115,11 @@ export async function allIssuers(at: ListIn): Promise<readonly Issuer[]> {
   return ids.flatMap((id) => readIssuer(at, id) ?? []);
 }
 
+export async function issuersWith(at: ListIn, publicKey: Uint8Array): Promise<readonly Issuer[]> {
+  const all = await allIssuers(at);
+  return all.filter(({ certificate }) => equalBytes(certificate.publicKey, publicKey));
+}
+
 /** An authority's certificate to store, with its new id. */
 export interface NewIssuer {
   readonly id: string;
@@ -152,8 +158,30 @@ export async function putIssuer(
   writeRecord(at, 'issuer', [id], record);
   if (key !== undefined) fillDefault(at, id);
   await linkChains(at);
+  await listRevokedIssuers(at);
   scheduleCrl(at, record.crlId, at.nowMs, id);
   return { id, isNew: true };
+}
+
+/**
+ * Puts each revoked issuer on the list of the one that has signed it, which may have been imported later. A root is on no
+ * list, because it could only be on its own, which nobody would trust any more.
+ * @returns the ids of those lists.
+ */
+export async function listRevokedIssuers(
+  at: WriteIn & { readonly nowMs: number },
+): Promise<ReadonlySet<string>> {
+  const issuers = await allIssuers(at);
+  const crlIds = new Set<string>();
+  for (const issuer of issuers) {
+    const { revokedAtMs, crlId } = issuer.record;
+    if (revokedAtMs === undefined) continue;
+    const above = issuers.find((one) => one.record.crlId !== crlId && hasSigned(one, issuer));
+    if (above === undefined) continue;
+    const { serial, notAfterMs } = issuer.certificate;
+    crlIds.add(revoke(at, { serial, crlId: above.record.crlId, notAfterMs, revokedAtMs }).crlId);
+  }
+  return crlIds;
 }
 
 function fillDefault(at: WriteIn, id: string): void {
@@ -187,8 +215,8 @@ export async function adoptKey(
   keyId: string,
   publicKey: Uint8Array,
 ): Promise<void> {
-  for (const { id, record, certificate } of await allIssuers(at)) {
-    if (record.keyId !== undefined || !equalBytes(certificate.publicKey, publicKey)) continue;
+  for (const { id, record } of await issuersWith(at, publicKey)) {
+    if (record.keyId !== undefined) continue;
     writeRecord(at, 'issuer', [id], { ...record, keyId });
     fillDefault(at, id);
     scheduleCrl(at, record.crlId, at.nowMs, keyId);
@@ -243,7 +271,7 @@ export function hasSigned(
 /** Parses the name of the algorithm with which an issuer signs its revocation lists and OCSP responses. */
 export function signatureNamed(name: string): SignatureChoice {
   return {
-    bits: Number(/SHA(?:-)?(256|384|512)/.exec(name)?.[1] ?? 0),
-    isPss: name.endsWith('PSS'),
+    bits: Number(/SHA(?:-)?(256|384|512)/i.exec(name)?.[1] ?? 0),
+    isPss: /PSS$/i.test(name),
   };
 }

@@ -18,20 +18,31 @@ export const noUrls: UrlsConfig = {
   isTemplate: false,
 };
 
-/** The addresses of an issuer that its certificates contain. */
+/** The addresses of an issuer that its certificates contain. @throws StrongroomError `request.invalid` */
 export function urlsOf(at: ReadIn, issuer: Issuer): AuthorityUrls {
   const urls = issuer.record.urls ?? urlsConfig.current(at);
   return urls.isTemplate ? filledUrls(urls, issuer.id, clusterConfig.current(at)) : urls;
 }
 
+/** The addresses in a new root. As in Vault, it has none if a template names the issuer. */
+export function urlsOfRoot(at: ReadIn): AuthorityUrls {
+  const urls = urlsConfig.current(at);
+  if (!urls.isTemplate) return urls;
+  return JSON.stringify(urls).includes('{{issuer_id}}')
+    ? noUrls
+    : filledUrls(urls, '', clusterConfig.current(at));
+}
+
 function filledUrls(urls: AuthorityUrls, issuerId: string, cluster: ClusterConfig): AuthorityUrls {
   const fill = (texts: readonly string[]) =>
-    texts.map((text) =>
-      text
+    texts.map((text) => {
+      const url = text
         .replaceAll('{{issuer_id}}', issuerId)
         .replaceAll('{{cluster_path}}', cluster.path)
-        .replaceAll('{{cluster_aia_path}}', cluster.aiaPath),
-    );
+        .replaceAll('{{cluster_aia_path}}', cluster.aiaPath);
+      if (isAddress(url)) return url;
+      throw refused(`Cannot write ${text} into the certificate: set its path at config/cluster`);
+    });
   return {
     issuingCertificates: fill(urls.issuingCertificates),
     crlDistributionPoints: fill(urls.crlDistributionPoints),

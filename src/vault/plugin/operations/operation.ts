@@ -185,6 +185,8 @@ export interface RawResponse {
 export interface HttpForm {
   /** Templates of other paths for the same operation. */
   readonly alsoAt?: readonly string[];
+  /** The values of omitted fields at one of those paths, by its template. */
+  readonly defaultsAt?: Readonly<Record<string, Readonly<Record<string, string | boolean>>>>;
   /** For lists: the field that identifies an item. The items are then in `key_info`, beside the `keys`. */
   readonly keyedBy?: string;
   /** For a `keyedBy` list whose items have whole paths: use only their names in the folder. */

@@ -71,7 +71,9 @@ it('a CA gets its TTL, or a refusal if somebody has set a lower limit', async ()
   const root = async (ttl: string) =>
     (await pki.ask('POST pki/root/generate/internal', { ...ROOT, ttl })).json;
   const hour = (await root('1h')).data.expiration;
-  for (const { data } of [await root('87600h'), await sign({ ttl: '87600h' })])
+  const long = (await root('87600h')).data;
+  const below = await sign({ ttl: '87600h' }, `issuer/${long.issuer_id}/sign-intermediate`);
+  for (const data of [long, below.data])
     expect(Math.round((data.expiration - hour) / 3600)).toBe(87_599);
   await pki.ask('POST sys/mounts/pki/tune', { max_lease_ttl: '8760h' });
   for (const { errors } of [await root('87600h'), await sign({ ttl: '87600h' })])

@@ -1,5 +1,5 @@
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { type PkiVault, startPki } from './pki-fixture.ts';
+import { openssl, type PkiVault, startPki } from './pki-fixture.ts';
 
 let pki: PkiVault;
 let root: { readonly certificate: string; readonly private_key: string };
@@ -47,4 +47,13 @@ it('an issuer becomes the default only when its key arrives', async () => {
   await pki.data('POST below/keys/import', { pem_bundle: root.private_key });
   expect(await defaultIssuer()).toBe(root.certificate);
   expect((await pki.ask('GET below/crl/pem')).text).toContain('BEGIN X509 CRL');
+});
+
+it('a revoked issuer is on the CRL of a parent that is imported later', async () => {
+  await setSigned(await newIntermediate());
+  await pki.data('POST below/issuer/default/revoke');
+  const pem_bundle = `${root.certificate}\n${root.private_key}`;
+  const [id] = (await pki.data('POST below/config/ca', { pem_bundle })).imported_issuers;
+  const { crl } = await pki.data(`GET below/issuer/${id}/crl`);
+  expect(await openssl('crl -noout -text -in crl', { crl })).toContain('Serial Number');
 });

@@ -48,6 +48,8 @@ it('a cross-signed CA gets the key id that its other certificates have', async (
   for (const skid of ['0a:1b:ff', '0A1BFF'])
     expect(await keyIdOf(await pki.data(sign, { csr, skid }))).toBe('0A:1B:FF');
   expect(await pki.refusal(sign, { csr, skid: 'xyz' })).toMatch(/^400 skid/);
+  const own = await openssl(`req -new ${NEW_KEY} -addext subjectKeyIdentifier=0304`);
+  expect(await keyIdOf(await pki.data(sign, { csr: own, use_csr_values: true }))).toBe('03:04');
   const certificate = await openssl(
     `req -x509 ${NEW_KEY} -addext subjectKeyIdentifier=0102 -addext authorityKeyIdentifier=none`,
   );

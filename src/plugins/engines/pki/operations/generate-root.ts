@@ -7,13 +7,13 @@ import {
 } from '../../../../formats/x509/index.ts';
 import { newUuid } from '../../../../lib/index.ts';
 import { defineOperation, type Operation, revision } from '../../../../vault/index.ts';
-import { authorityLife, authorityNames, ofAuthority } from '../authority-certificate.ts';
+import { authorityLife, authorityNames, keptName, ofAuthority } from '../authority-certificate.ts';
 import { authorityKey } from '../authority-key.ts';
 import { uninheritedLimits } from '../authority-limits.ts';
 import { createMissingCrls } from '../crl/crl-job.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { storeCertificate } from '../issue-certificate.ts';
-import { crlIdOf, findIssuer, followLatest, putIssuer } from '../issuers.ts';
+import { crlIdOf, findIssuer, followLatest, issuersWith, putIssuer } from '../issuers.ts';
 import { inForm, requireForm, withKey } from '../key-text.ts';
 import { readKey } from '../keys.ts';
 import {
@@ -28,7 +28,7 @@ import {
 } from '../messages.ts';
 import { EMPTY_NAME_BYTES } from '../plan-certificate.ts';
 import { formatSerial, newSerial } from '../serial-number.ts';
-import { urlsConfig } from '../urls.ts';
+import { urlsConfig, urlsOfRoot } from '../urls.ts';
 
 const exported = {
   type: 'string',
@@ -44,6 +44,7 @@ export const generateRoot: Operation = defineOperation({
   pathTemplate: '{mount}/root/generate/{exported}',
   http: {
     alsoAt: ['{mount}/issuers/generate/root/{exported}', '{mount}/root/rotate/{exported}'],
+    defaultsAt: { '{mount}/root/rotate/{exported}': { isNext: true } },
   },
   capability: 'update',
   engine: 'pki',
@@ -52,6 +53,11 @@ export const generateRoot: Operation = defineOperation({
     mount,
     exported,
     issuerName: issuerFields.issuerName,
+    isNext: {
+      type: 'bool',
+      httpName: [],
+      about: 'Without issuerName, name it "next" if that name is free',
+    },
     ...authorityFields,
     ...newKeyFields,
   },
@@ -68,23 +74,32 @@ export const generateRoot: Operation = defineOperation({
     async handle(c, request) {
       const requested = withoutEmptyTexts(request);
       requireForm(requested);
-      const { subject, altNames } = authorityNames(requested);
+      const names = authorityNames(requested);
       const life = authorityLife(requested, c);
       const { key, store, exportedKey: ofKey } = await authorityKey(c, requested);
-      const { result: stored } = await c.transact((storage) => {
+      const { result: stored } = await c.transact(async (storage) => {
         const at = { storage, mount: c.mount };
-        return { urls: urlsConfig.current(at), previous: findIssuer(at, 'default') };
+        const sameKey = await issuersWith(at, key.publicKey);
+        return {
+          urls: urlsConfig.current(at),
+          own: urlsOfRoot(at),
+          previous: findIssuer(at, 'default'),
+          sameKey,
+        };
       });
-      const { urls, previous } = stored;
+      const { urls, own, previous, sameKey } = stored;
+      const subject = keptName(
+        names.subject,
+        sameKey.map(({ certificate }) => certificate.subject),
+      );
       const signature = { bits: requested.signatureBits, isPss: requested.usePss };
       const serial = newSerial(c.random, life.notAfterMs);
       const chosen = extensions.present([
         ...ofAuthority(requested, requested.maxPathLength),
         extensions.subjectKeyId(keyIdOf(key.publicKey)),
         extensions.authorityKeyId(keyIdOf(key.publicKey)),
-        // URLs that are templates are left out of a new root, because it has no issuer id to fill in yet.
-        ...(urls.isTemplate ? [] : extensions.authorityUrls(urls)),
-        extensions.altNames(altNames, true),
+        ...extensions.authorityUrls(own),
+        extensions.altNames(names.altNames, true),
       ]);
       const certificate = await signCertificate(
         {
@@ -98,13 +113,13 @@ export const generateRoot: Operation = defineOperation({
       );
       const id = newUuid(c.random);
       const hasUrls = urls.ocspServers.length + urls.issuingCertificates.length > 0;
-      const answer = (keyId: string, keyName: string) => ({
+      const answer = (issuerName: string, keyId: string, keyName: string) => ({
         certificate: withKey(inForm(certificate, requested), requested, ofKey),
         issuingCa: inForm(certificate, requested),
         serial: formatSerial(serial),
         endsAtMs: life.notAfterMs,
         issuerId: id,
-        issuerName: requested.issuerName,
+        issuerName,
         keyId,
         keyName,
         ...ofKey,
@@ -120,9 +135,11 @@ export const generateRoot: Operation = defineOperation({
           const at = { storage, mount: c.mount, nowMs: c.nowMs };
           const keyId = await store(at);
           const read = readCertificate(certificate);
+          const isNext = requested.isNext && findIssuer(at, 'next') === undefined;
+          const name = requested.issuerName || (isNext ? 'next' : '');
           await putIssuer(at, {
             id,
-            name: requested.issuerName,
+            name,
             certificate: read,
             signature: algorithmOf(key.type, signature).name,
           });
@@ -132,7 +149,7 @@ export const generateRoot: Operation = defineOperation({
             crlId: crlIdOf(read),
             issuedAtMs: c.nowMs,
           });
-          return answer(keyId, readKey(at, keyId)?.record.name ?? '');
+          return answer(name, keyId, readKey(at, keyId)?.record.name ?? '');
         },
         { answer: (response) => response },
       );

@@ -4,6 +4,7 @@ import {
   extensionIds,
   extensions,
   listedConstraints,
+  noAltNames,
   readPublicKey,
   readRequestPem,
   signRequest,
@@ -21,6 +22,7 @@ import {
   authorityLife,
   authorityNames,
   authorityUsages,
+  keptName,
   ofAuthority,
 } from '../authority-certificate.ts';
 import { authorityKey } from '../authority-key.ts';
@@ -36,9 +38,10 @@ import { withoutEmptyTexts } from '../empty-texts.ts';
 import { refused } from '../errors.ts';
 import { firstCertificate } from '../import-bundle.ts';
 import { type IssuedCertificate, signPlanned } from '../issue-certificate.ts';
-import { allIssuers, type Issuer, requireSigning } from '../issuers.ts';
+import { type Issuer, issuersWith, requireSigning } from '../issuers.ts';
 import { requireFitting } from '../key-choice.ts';
 import { inForm, requireForm, withKey } from '../key-text.ts';
+import type { Life } from '../life.ts';
 import {
   authorityFields,
   certificateFields,
@@ -123,7 +126,7 @@ type IntermediateRequest = MessageOf<typeof requestFields & typeof newKeyFields>
 async function requestFor(c: ProcedureContext, fields: IntermediateRequest) {
   const requested = withoutEmptyTexts(fields);
   requireForm(requested);
-  const { subject, altNames } = authorityNames({
+  const names = authorityNames({
     ...requested,
     ttlMs: 0,
     notBefore: '',
@@ -131,7 +134,7 @@ async function requestFor(c: ProcedureContext, fields: IntermediateRequest) {
   });
   const { key, store, exportedKey } = await authorityKey(c, requested);
   const wanted = extensions.present([
-    extensions.altNames(altNames, true),
+    extensions.altNames(names.altNames, true),
     requested.addBasicConstraints || requested.maxPathLength !== undefined
       ? extensions.ofAuthority(requested.maxPathLength)
       : undefined,
@@ -139,18 +142,19 @@ async function requestFor(c: ProcedureContext, fields: IntermediateRequest) {
     extensions.nameConstraints(listedConstraints(requested)),
   ]);
   const signature = { bits: requested.signatureBits, isPss: requested.usePss };
+  const { result: sameKey } = await c.transact((storage) =>
+    issuersWith({ storage, mount: c.mount }, key.publicKey),
+  );
+  const subject = keptName(
+    names.subject,
+    sameKey.map(({ certificate }) => certificate.subject),
+  );
   const request = await signRequest({ subject, extensions: wanted }, key, signature);
-  const { result: issuers } = await c.transact((storage) =>
-    allIssuers({ storage, mount: c.mount }),
-  );
-  const previous = issuers.find(({ certificate }) =>
-    equalBytes(certificate.publicKey, key.publicKey),
-  );
   const answer = (keyId: string) => ({
     csr: withKey(inForm(request, requested, 'CERTIFICATE REQUEST'), requested, exportedKey),
     keyId,
     ...exportedKey,
-    warnings: uninheritedLimits(previous, wanted),
+    warnings: uninheritedLimits(sameKey[0], wanted),
   });
   const { result } = await c.transact((storage) => store({ storage, mount: c.mount }), { answer });
   return answer(result);
@@ -196,24 +200,37 @@ export const signIntermediate: Operation = defineOperation({
       const request = readRequestPem(requested.csr);
       requireFitting({ keyType: 'any', keyBits: 0 }, request.key);
       const commonName = requested.commonName || commonNameIn(request.subject);
-      c.requireCarried(...(requested.useCsrValues ? namesIn(request) : [{ commonName }]));
-      const own = authorityNames({ ...requested, commonName });
+      const serialNumber =
+        requested.serialNumber || (request.subjectParts.serialNumber?.at(-1) ?? '');
+      c.requireCarried(
+        ...(requested.useCsrValues ? namesIn(request) : [{ commonName, serialNumber }]),
+      );
+      const own = authorityNames({ ...requested, commonName, serialNumber });
+      // The alternative names of the request are copied with its other extensions.
       const names = requested.useCsrValues
-        ? { subject: request.subject, altNames: request.altNames }
-        : own;
+        ? { subject: request.subject, altNames: noAltNames }
+        : { ...own, subject: keptName(own.subject, [request.subject]) };
       const { result: plan } = await c.transact((storage) => {
         const at = { storage, mount: c.mount };
         const issuer = requireSigning(at, requested.issuerRef, 'issuing-certificates');
-        const life = authorityLife(requested, { ...c, mount: c.mount });
-        const isLonger = life.notAfterMs > issuer.certificate.notAfterMs;
+        const life = lifeBelow(issuer, authorityLife(requested, c), c.nowMs);
+        const taken = requested.useCsrValues ? request.extensions : limitsIn(request.extensions);
+        const [keyId, ...ofSigner] = ofIssuer(
+          at,
+          issuer,
+          request.publicKey,
+          keyIdIn(requested.skid),
+        );
+        // What the CA has issued names it by the key id in its request.
+        const hasKeyId = requested.skid === '' && taken.has(extensionIds.subjectKeyId);
         const chosen = extensions.present([
           ...ofAuthority(requested, pathLengthBelow(issuer, requested.maxPathLength)),
-          ...ofIssuer(at, issuer, request.publicKey, keyIdIn(requested.skid)),
+          hasKeyId ? undefined : keyId,
+          ...ofSigner,
           extensions.altNames(names.altNames, names.subject.length > EMPTY_NAME_BYTES),
         ]);
-        const taken = requested.useCsrValues ? request.extensions : limitsIn(request.extensions);
         const signed = withCsrExtensions(chosen, taken, requested);
-        const notes = [...life.warnings, ...(isLonger ? [LONGER] : []), ...withheldRights(taken)];
+        const notes = [...life.warnings, ...withheldRights(taken)];
         return {
           issuer,
           chain: chainOf(at, issuer),
@@ -238,6 +255,20 @@ function keyIdIn(skid: string): Uint8Array | undefined {
   const digits = skid.replace(/[:\s-]/g, '');
   if (/^(?:[0-9a-f]{2})+$/i.test(digits)) return Buffer.from(digits, 'hex');
   throw refused('skid must be bytes in hex, such as "4f:01:9c"');
+}
+
+/**
+ * An intermediate expires with its issuer at the latest. Clients reject it from then on anyway, and a later date would
+ * hide that from whoever renews it and its certificates.
+ */
+function lifeBelow({ certificate, record }: Issuer, life: Life, nowMs: number): Life {
+  const { notAfterMs } = certificate;
+  if (life.notAfterMs <= notAfterMs) return life;
+  if (record.leafNotAfter === 'permit') return { ...life, warnings: [...life.warnings, LONGER] };
+  if (notAfterMs <= Math.max(nowMs, life.notBeforeMs))
+    throw refused('The issuer expires before the certificate would be valid');
+  const warning = `The certificate expires with its issuer, at ${new Date(notAfterMs).toISOString()}`;
+  return { ...life, notAfterMs, warnings: [...life.warnings, warning] };
 }
 
 const LONGER =

@@ -6,7 +6,7 @@ import {
   readCertificate,
   readRequestPem,
 } from '../../../../formats/x509/index.ts';
-import { equalBytes, type Payload } from '../../../../lib/index.ts';
+import type { Payload } from '../../../../lib/index.ts';
 import {
   defineOperation,
   issueLease,
@@ -26,10 +26,10 @@ import { refused } from '../errors.ts';
 import {
   type IssuedCertificate,
   type IssuingContext,
-  issueCertificate,
   planFor,
   signPlanned,
 } from '../issue-certificate.ts';
+import { hasSigned } from '../issuers.ts';
 import { choiceOf, keyPairTypeFor, requireFitting } from '../key-choice.ts';
 import { inForm, privateKeyText, requireForm } from '../key-text.ts';
 import {
@@ -40,7 +40,7 @@ import {
   leafResponse,
   mount,
 } from '../messages.ts';
-import type { RequestedCertificate } from '../plan-certificate.ts';
+import type { PlannedCertificate } from '../plan-certificate.ts';
 import { keyFields, type Role } from '../role-fields.ts';
 import { type NamedRole, requireRole, roles } from '../roles.ts';
 import { formatSerial, newSerial } from '../serial-number.ts';
@@ -115,7 +115,7 @@ export const issue = (isLenient = false): Operation =>
           publicKey: publicHalfOf(pkcs8),
           names: namesRequested(requested),
         };
-        return await issueTo(c, wanted, answer);
+        return await issueTo(c, await planFor(issuing(c), wanted), leaseOf(rules, 'issue'), answer);
       },
     },
   });
@@ -153,7 +153,7 @@ export const sign = (isLenient = false): Operation =>
           role: rules,
           publicKey: request.publicKey,
           names: namesOf(request, requested, rules),
-          serialNumber: requested.serialNumber || (serialNumber[0] ?? ''),
+          serialNumber: requested.serialNumber || (serialNumber.at(-1) ?? ''),
           userIds: requested.userIds.length > 0 ? requested.userIds : userId,
         };
         const { commonName, altNames } = wanted.names;
@@ -162,24 +162,27 @@ export const sign = (isLenient = false): Operation =>
           addressesAmong(commonName, ...altNames.dns),
           rules.useCsrSans ? altNamesIn(request, [commonName]) : {},
         );
-        return await issueTo(c, wanted, answer);
+        return await issueTo(c, await planFor(issuing(c), wanted), leaseOf(rules, 'sign'), answer);
       },
     },
   });
 
-/** Issues a certificate, with a lease if the role says so. */
-async function issueTo<Answer extends Payload>(
+/** The path of the leases of a role's certificates; undefined if they have none. */
+export const leaseOf = (rules: NamedRole, step: string): string | undefined =>
+  rules.generateLease ? `${step}/${rules.name}` : undefined;
+
+/** Signs a certificate, with a lease if that has a path. */
+export async function issueTo<Answer extends Payload>(
   c: ProcedureContext,
-  wanted: RequestedCertificate & { readonly role: NamedRole },
+  plan: PlannedCertificate,
+  path: string | undefined,
   answer: (issued: IssuedCertificate) => Answer,
 ) {
   const context = issuing(c);
-  const { role: rules } = wanted;
-  if (!rules.generateLease) return answer(await issueCertificate(context, wanted, answer));
-  const plan = await planFor(context, wanted);
+  if (path === undefined) return answer(await signPlanned(context, plan, answer));
   const ttlMs = plan.life.notAfterMs - c.nowMs;
   const serial = newSerial(c.random, plan.life.notAfterMs);
-  const grant = { kind: 'certificate', path: `issue/${rules.name}`, data: { serial }, ttlMs };
+  const grant = { kind: 'certificate', path, data: { serial }, ttlMs };
   return await issueLease(c, { ...grant, maxTtlMs: ttlMs, renewable: false }, async () =>
     answer(await signPlanned(context, plan, undefined, serial)),
   );
@@ -226,7 +229,8 @@ function namesOf(
 ): WantedNames {
   const own = rules.useCsrCommonName ? commonNameIn(subject) : '';
   const names = namesRequested({ ...request, commonName: own || request.commonName });
-  return rules.useCsrSans ? { ...names, altNames } : names;
+  const others = [...names.altNames.others, ...altNames.others];
+  return rules.useCsrSans ? { ...names, altNames: { ...altNames, others } } : names;
 }
 
 function unusedIn(request: LeafRequest, rules: Role): readonly string[] {
@@ -236,9 +240,13 @@ function unusedIn(request: LeafRequest, rules: Role): readonly string[] {
     ...(rules.useCsrCommonName && request.commonName !== ''
       ? [unused('common_name', 'use_csr_common_name')]
       : []),
-    ...(rules.useCsrSans && request.altNames.length > 0
-      ? [unused('alt_names', 'use_csr_sans')]
-      : []),
+    ...Object.entries({
+      alt_names: request.altNames,
+      ip_sans: request.ipSans,
+      uri_sans: request.uriSans,
+    })
+      .filter(([, names]) => rules.useCsrSans && names.length > 0)
+      .map(([field]) => unused(field, 'use_csr_sans')),
   ];
 }
 
@@ -272,7 +280,8 @@ export function answerWith(
   };
 }
 
+/** A root's next key has its name, but clients need the certificate in which the root has signed it. */
 function isNoRoot(der: Uint8Array): boolean {
-  const { subject, issuer } = readCertificate(der);
-  return !equalBytes(subject, issuer);
+  const issuer = { certificate: readCertificate(der) };
+  return !hasSigned(issuer, issuer);
 }

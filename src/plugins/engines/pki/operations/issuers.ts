@@ -1,4 +1,4 @@
-import { certificatePem, commonNameIn } from '../../../../formats/x509/index.ts';
+import { certificatePem, commonNameIn, readPublicKey } from '../../../../formats/x509/index.ts';
 import {
   changedFields,
   changeOf,
@@ -233,9 +233,13 @@ async function change(
     requireFreeName(c, 'issuer', wanted.issuerName, id);
     freeName(c, 'issuer', record.name);
   }
-  const manualChain = wanted.manualChain.map((reference) => requireIssuer(c, reference).id);
+  const manualChain = wanted.manualChain.map((reference) =>
+    reference === 'self' ? id : requireIssuer(c, reference).id,
+  );
   if (manualChain.length > 0 && manualChain[0] !== id)
     throw refused('manual_chain must start with the issuer itself');
+  if (wanted.revocationSignatureAlgorithm !== record.crlSignature)
+    requireAlgorithm(wanted.revocationSignatureAlgorithm, certificate.publicKey);
   const urls = requireUrls({ ...wanted, isTemplate: wanted.enableAiaUrlTemplating });
   const { urls: _, ...others } = record;
   writeRecord(c, 'issuer', [id], {
@@ -250,6 +254,18 @@ async function change(
   await linkChains(c);
   scheduleCrl(c, record.crlId, c.nowMs, `issuer ${c.nowMs}`);
   return describeIssuer(c, requireIssuer(c, id));
+}
+
+const ALGORITHMS: Readonly<Record<string, RegExp>> = {
+  rsa: /^SHA(?:256|384|512)WithRSA(?:PSS)?$/i,
+  ec: /^ECDSAWithSHA(?:256|384|512)$/i,
+};
+
+function requireAlgorithm(name: string, publicKey: Uint8Array): void {
+  const type = readPublicKey(publicKey).asymmetricKeyType ?? '';
+  const names = ALGORITHMS[type] ?? new RegExp(`^(?:Pure)?${type.replaceAll('-', '')}$`, 'i');
+  if (name !== '' && !names.test(name))
+    throw refused(`revocation_signature_algorithm is no algorithm for the issuer's ${type} key`);
 }
 
 export const deleteIssuer: Operation = defineOperation({

@@ -50,7 +50,10 @@ export const settingOperations: readonly Operation[] = [
   issuersConfig.put({
     ...issuersConfig.echo,
     summary: 'Sets the default issuer',
-    http: { alsoAt: ['{mount}/root/replace'] },
+    http: {
+      alsoAt: ['{mount}/root/replace'],
+      defaultsAt: { '{mount}/root/replace': { default: 'next' } },
+    },
     requestFields: changeOf(issuersFields),
     changed(c, request, before = issuersConfig.defaults) {
       const wanted = changedFields(issuersFields, request, describeIssuers(before));

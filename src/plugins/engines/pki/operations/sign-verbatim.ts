@@ -8,9 +8,9 @@ import {
 } from '../../../../formats/x509/index.ts';
 import { asBuffer, derValues } from '../../../../lib/index.ts';
 import { changedFields, defineOperation, type Operation } from '../../../../vault/index.ts';
+import { requireTexts } from '../allowed-names.ts';
 import { csrFields, namesIn } from '../carried-names.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
-import { signPlanned } from '../issue-certificate.ts';
 import { requireSigning } from '../issuers.ts';
 import { requireFitting } from '../key-choice.ts';
 import { requireForm } from '../key-text.ts';
@@ -20,7 +20,7 @@ import { chainOf, EMPTY_NAME_BYTES, ofIssuer } from '../plan-certificate.ts';
 import { type Role, roleDefaults, roleFields, signatureFields } from '../role-fields.ts';
 import { requireRole } from '../roles.ts';
 import { keyUsagesFor, purposesOf } from '../usages.ts';
-import { answerWith, issuerOfRole, issuing, storesNothing } from './issue.ts';
+import { answerWith, issuerOfRole, issueTo, leaseOf, storesNothing } from './issue.ts';
 
 const anyRole = changedFields(roleFields, {}, undefined, {
   ...roleDefaults,
@@ -32,7 +32,8 @@ const anyRole = changedFields(roleFields, {}, undefined, {
 export const signVerbatim = (isLenient = false): Operation =>
   defineOperation({
     name: 'pki.signVerbatim',
-    summary: 'Signs a request unchanged, whatever names it has; a role only limits the TTL',
+    summary:
+      'Signs a request unchanged, whatever names it has; a role sets its TTL, key usages and lease',
     pathTemplate: '{mount}/sign-verbatim',
     policyPath({ mount: at, issuerRef: ref, role }) {
       const of = ref === '' ? at : `${at}/issuer/${ref}`;
@@ -80,9 +81,11 @@ export const signVerbatim = (isLenient = false): Operation =>
         requireForm(form);
         const request = readRequestPem(requested.csr);
         c.requireCarried(...namesIn(request));
-        const { result: plan } = await c.transact((storage) => {
+        requireTexts(request.altNames.others);
+        const { result } = await c.transact((storage) => {
           const at = { storage, mount: c.mount };
-          const role: Role = requested.role === '' ? anyRole : requireRole(at, requested.role);
+          const role =
+            requested.role === '' ? { ...anyRole, name: '' } : requireRole(at, requested.role);
           requireFitting({ keyType: 'any', keyBits: 0 }, request.key);
           const issuer = requireSigning(
             at,
@@ -93,9 +96,12 @@ export const signVerbatim = (isLenient = false): Operation =>
           const defaults = extensions.present([
             extensions.keyUsage(keyUsagesFor(request.publicKey, usages)),
             extensions.extendedKeyUsage(purposesOf({ ...anyRole, ...requested })),
+            request.extensions.has(extensionIds.basicConstraints)
+              ? extensions.ofNoAuthority()
+              : undefined,
             ...ofIssuer(at, issuer, request.publicKey),
           ]);
-          return {
+          const plan = {
             issuer,
             chain: chainOf(at, issuer),
             signature: { bits: requested.signatureBits, isPss: requested.usePss },
@@ -110,9 +116,10 @@ export const signVerbatim = (isLenient = false): Operation =>
             subject: request.subject,
             extensions: withOwn(defaults, request),
           };
+          return { plan, lease: leaseOf(role, 'sign-verbatim') };
         });
         const answer = answerWith(form, overruled(requested, request));
-        return answer(await signPlanned(issuing(c), plan, answer));
+        return await issueTo(c, result.plan, result.lease, answer);
       },
     },
   });
