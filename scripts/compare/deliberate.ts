@@ -214,7 +214,6 @@ const deliberate: readonly (Pattern & { readonly why: string })[] = [
     ours: /xchacha/,
     why: 'Vault lacks this type of key',
   },
-  { line: /^LIST pki\/certs/, at: named('keys'), why: 'Vault has refused one certificate' },
   {
     line: /auth\/(?:people\/login\/a|pods\/login|none\/login)$/,
     at: /^error text$/,
