@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { defineArea, type Reply, type RequestOptions, type Side } from '../search/index.ts';
 import { deliberate } from './pki-roles/deliberate.ts';
-import { keyIdIn, meaningOf } from './pki-roles/meaning.ts';
+import { chosenKeyIdIn, meaningOf } from './pki-roles/meaning.ts';
 import {
   authorityPem,
   keyPool,
@@ -220,7 +220,7 @@ async function signIntermediate(
   if (!ok) return undefined;
   side.observe('intermediate', {
     ...meaningOf(data.certificate),
-    keyId: 'skid' in body ? keyIdIn(data.certificate) : '',
+    keyId: chosenKeyIdIn(data.certificate),
     chainLength: data.ca_chain.length,
   });
   return data.certificate;

@@ -17,7 +17,7 @@ function onlyOneHas({ at, ours, vault }: Difference): readonly string[] {
 const ADDRESS = /^(?:IP Address:|DNS:(?:[\d.]+$|.*:))/;
 /** A final dot, "_", a label that is too long or begins with "-", a misplaced "*", a number, or blanks. */
 const INVALID =
-  /\.(?:$|[,/|])|_|a{64}|(?:^|[,:=])-|\.\*|(?:^|[,:=])(?:4711|010\.1\.2\.3)|Ops @|\*.*\*/;
+  /\.(?:$|[,/|"])|_|a{64}|(?:^|[,:=])-|\.\*|(?:^|[,:=])(?:4711|010\.1\.2\.3)|Ops @|\*.*\*/;
 const hasInvalid = (difference: Difference) => INVALID.test(namesIn(difference));
 /** Whether a request has an invalid name, and its role or CA may take it as a text. */
 const isFreeText = (one: Difference) =>
@@ -127,7 +127,7 @@ export const deliberate: readonly Deliberate[] = [
   {
     request: 'The names of a request for `sign-verbatim` or `sign-intermediate`',
     vault: 'regroups the subject, and may add, drop or refuse alternative names',
-    ours: 'keeps them as they are, if they are taken from the request',
+    ours: 'keeps them as they are, if they are taken from the request. Only `skid` overrides its key id',
     why: 'a regrouped subject is another name, and the signer may choose any',
     matches: (one) => {
       const sorted = (name: string) =>
@@ -139,6 +139,7 @@ export const deliberate: readonly Deliberate[] = [
       if (at === 'issuer')
         return sorted(ours) === sorted(vault) && ours.includes(' + ') && !vault.includes(' + ');
       if (!isVerbatim(one) && !about.body?.use_csr_values) return false;
+      if (at === 'keyId') return 'skid' in about.body && vault === '010203';
       if (at === 'subject') return sorted(ours) === sorted(vault);
       if (at === 'names')
         return (

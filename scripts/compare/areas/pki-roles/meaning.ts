@@ -47,11 +47,13 @@ export function meaningOf(text: string) {
   };
 }
 
-export function keyIdIn(text: string): string {
+/** The id of the subject's key, unless it is a digest, which differs with the key. */
+export function chosenKeyIdIn(text: string): string {
   const ids = certificatesIn(text).map(({ raw }) =>
     subjectKeyIdIn(readCertificate(raw).extensions),
   );
-  return hex(ids[0] ?? new Uint8Array());
+  const [id = new Uint8Array()] = ids;
+  return id.length < 20 ? hex(id) : 'a digest';
 }
 
 /** Letter case means nothing in a host or a scheme (RFC 5280 7.2, 7.4, 7.5). */
