@@ -1,7 +1,9 @@
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { isIncidental, reasonFor } from '../../scripts/compare/deliberate.ts';
 import { differences } from '../../scripts/compare/differences.ts';
+import { DIFFERENCES_PAGE, differencesPage } from '../../scripts/compare/differences-page.ts';
 import { hasHashicorpVault, VAULT_VERSIONS } from '../harness/servers/hashicorp-vault.ts';
 
 it.runIf(hasHashicorpVault)('secrets, tokens and policies work as in the newest Vault', () => {
@@ -12,6 +14,12 @@ it.runIf(hasHashicorpVault)('secrets, tokens and policies work as in the newest 
     stderr: '',
     status: 0,
   });
+});
+
+it("the manual's table has the deliberate differences of all areas", async () => {
+  const lines = (page: string) => page.replace(/([ -])\1+/g, '$1').split('\n');
+  const committed = readFileSync(DIFFERENCES_PAGE, 'utf8');
+  expect(lines(committed), 'Run `npm run generate`').toEqual(lines(await differencesPage()));
 });
 
 const refusal = (status: number, ...errors: string[]) => ({

@@ -1,12 +1,4 @@
-import {
-  existsSync,
-  globSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statfsSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootToken, startDevelopmentNode } from '../../../test/harness/development-node.ts';
@@ -20,7 +12,6 @@ export interface Server extends AsyncDisposable {
   readonly token: string;
   /** Only with TLS. */
   readonly ca?: string;
-  readonly caFile?: string;
   readonly marks: Marks;
   auditFiles(): readonly string[];
 }
@@ -36,8 +27,7 @@ export async function startOurs(hasTls = false): Promise<Server> {
   const noMetadata = { AWS_EC2_METADATA_DISABLED: 'true', METADATA_SERVER_DETECTION: 'none' };
   const flags = hasTls ? ['--dev-tls', `--dev-tls-cert-dir=${home}`] : [];
   const node = stack.use(await startDevelopmentNode(['dist/cli/main.js'], home, noMetadata, flags));
-  const caFile = join(home, 'vault-ca.pem');
-  const tls = hasTls && { caFile, ca: readFileSync(caFile, 'utf8') };
+  const tls = hasTls && { ca: readFileSync(join(home, 'vault-ca.pem'), 'utf8') };
   const running = stack.move();
   return {
     name: 'ours',
@@ -63,14 +53,12 @@ export async function startVault(hasTls = false): Promise<Server> {
   const vault = stack.use(await startHashicorpVault(identity && { identity }));
   const auditFile = join(vault.network.home, 'audit.log');
   await vault.call('PUT', 'sys/audit/file', { type: 'file', options: { file_path: auditFile } });
-  const caFile = join(vault.network.home, 'ca.pem');
-  if (identity !== undefined) writeFileSync(caFile, identity.ca);
   const running = stack.move();
   return {
     name: 'vault',
     address: hasTls ? vault.tlsUrl : vault.url,
     token: vault.token,
-    ...(identity && { caFile, ca: identity.ca }),
+    ...(identity && { ca: identity.ca }),
     marks: new Marks(),
     auditFiles: () => [auditFile],
     [Symbol.asyncDispose]: () => running.disposeAsync(),

@@ -39,7 +39,6 @@ export class Side implements AsyncDisposable {
   readonly id: string;
   readonly address: string;
   readonly token: string;
-  readonly caFile: string | undefined;
   readonly observations: Observation[] = [];
   readonly requests: {
     method: string;
@@ -59,7 +58,6 @@ export class Side implements AsyncDisposable {
     this.id = id;
     this.address = server.address;
     this.token = server.token;
-    this.caFile = server.caFile;
   }
 
   /** Sends a request to a path below `/v1/`, without comparing anything. A string is sent unchanged. */
