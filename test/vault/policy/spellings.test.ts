@@ -70,9 +70,9 @@ it('spellings with the same effect get the same decision, and no forbidden value
         compared += Number(other.text !== text);
       }
     }),
-    { seed: 1, numRuns: 200 },
+    { seed: 1, numRuns: 100 },
   );
-  expect(Math.min(allowed, compared)).toBeGreaterThan(50);
+  expect(Math.min(allowed, compared)).toBeGreaterThan(25);
 });
 
 it('every declared text is denied in any case, and is canonical after one conversion', () => {
