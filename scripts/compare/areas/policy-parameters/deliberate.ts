@@ -86,10 +86,10 @@ export const deliberate: readonly Deliberate<Case>[] = [
   },
   {
     request:
-      'A rule that names a field by another of its names, such as `period` for `token_period`',
+      'A rule that names a field by another of its names, such as `period` for `token_period`, or requires it in another case',
     vault: 'does not apply',
     ours: 'applies',
-    why: 'both names set the same value',
+    why: 'every rule ignores the case of names, and both names of a field set the same value',
     matches: (difference) =>
       someField(difference, (name) =>
         [...namesIn(difference), ...Object.keys(difference.about.body)].some(
