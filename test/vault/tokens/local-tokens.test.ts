@@ -217,10 +217,13 @@ describe('a first-time caller at a replica', () => {
   });
 
   it('gets the same entity in every region, in any spelling of an address', async () => {
-    const { entity_id: id } = await login({ sub: 'ana@example.com' });
-    expect((await login({ sub: 'Ana@example.com' })).entity_id).toBe(id);
-    expect((await atLeader({ sub: 'ANA@example.com' })).entity_id).toBe(id);
-    expect((await login({ sub: 'bob@example.com' })).entity_id).not.toBe(id);
+    const { entity_id: ofSubject } = await login({ sub: 'cy@example.com' });
+    expect((await login({ sub: 'Cy@example.com' })).entity_id).not.toBe(ofSubject);
+    await post(`${at}/role/web`, { user_claim: 'email' });
+    const { entity_id: id } = await login({ email: 'ana@example.com' });
+    expect((await login({ email: 'Ana@example.com' })).entity_id).toBe(id);
+    expect((await atLeader({ email: 'ANA@example.com' })).entity_id).toBe(id);
+    expect((await login({ email: 'bob@example.com' })).entity_id).not.toBe(id);
   });
 
   it('is not brought back by a late report or a new login, once deleted', async () => {

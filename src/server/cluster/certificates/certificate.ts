@@ -1,4 +1,5 @@
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
+import { nameParts, readAttributes, readCertificate } from '../../../formats/x509/index.ts';
 import { RecentCache, StrongroomError } from '../../../lib/index.ts';
 import { hostsInAltNames, identityInAltNames, type NodeIdentity } from './names.ts';
 import { certificatesIn } from './trusted.ts';
@@ -30,9 +31,10 @@ export function describeCertificate(pem: string): CertificateFacts {
 }
 
 function factsOf(certificate: X509Certificate): CertificateFacts {
+  const subject = readAttributes(readCertificate(certificate.raw).subject).flat();
   return {
     identity: identityInAltNames(certificate.subjectAltName),
-    role: /^OU=(.*)$/m.exec(certificate.subject)?.[1],
+    role: subject.find(({ id }) => id === nameParts.ou)?.text,
     hosts: hostsInAltNames(certificate.subjectAltName),
     notBeforeMs: Date.parse(certificate.validFrom),
     notAfterMs: Date.parse(certificate.validTo),
