@@ -110,12 +110,21 @@ export const deliberate: readonly Deliberate<Case>[] = [
         ['JOSE', 'logout+jwt'].includes(one.about.header.typ)),
   },
   {
-    request: 'A JWT role without `bound_audiences`, or with a bound claim that nothing can match',
-    vault: 'often stored',
+    request: 'A JWT role with a bound claim that nothing can match',
+    vault: 'stored',
     ours: '400',
-    why: 'it would accept tokens for other services, or none at all',
+    why: 'nobody could log in, and an empty list may be meant as no limit',
     matches: ({ direction, message }) =>
-      direction === 'we refuse' && /^'bound_(?:audiences' must be set|claims' must)/.test(message),
+      direction === 'we refuse' && message.startsWith("'bound_claims' must"),
+  },
+  {
+    request: 'A JWT role without `bound_audiences`',
+    vault: 'needs another bound',
+    ours: '400, or with the profile `vault-compat` a warning',
+    why: 'even then, it refuses every token that names an audience',
+    matches: ({ direction, vaultMessage }) =>
+      direction === 'we allow' &&
+      vaultMessage.startsWith('must have at least one bound constraint'),
   },
   {
     request: "Renewing a token whose JWT the role's claims no longer accept",
