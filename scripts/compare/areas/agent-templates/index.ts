@@ -57,7 +57,7 @@ async function mountEngines(side: Side): Promise<void> {
   await side.mount('kv', { options: { version: '2' } });
   const pki = await side.mount('pki');
   await side.must('POST', `${pki}/root/generate/internal`, {
-    common_name: 'CA',
+    common_name: 'ca',
     key_type: 'ec',
     ttl: '100h',
   });
