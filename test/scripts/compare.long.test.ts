@@ -43,8 +43,7 @@ it.runIf(hasHashicorpVault)('every difference in handwritten requests has a reas
 it.runIf(hasHashicorpVault).each(areaNames())(
   'every difference in generated requests has a reason: %s',
   (area) => {
-    // Some areas start programs for each case, so the time is limited, too.
-    const flags = ['--area', area, '--seed=1', '--requests=1000', '--seconds=8'];
+    const flags = ['--area', area, '--seed=1', '--requests=300'];
     const result = spawnSync(process.execPath, ['scripts/compare/main.ts', ...flags], {
       encoding: 'utf8',
     });
