@@ -116,6 +116,8 @@ function inUrl(value: string, style: Address['style']): string {
 }
 
 function inKeywords(value: string, style: Address['style']): string {
+  // Vault may insert an empty name, and would then take the hosts for this value and look for a server of this machine.
+  if (value === '{{username}}') return `'${value}'`;
   if (style === 'sparing' && /^[^\s']\S*$/.test(value)) return value;
   const escaped = value.replace(/['\\]/g, '\\$&');
   return style === 'other' && /^\S+$/.test(value) ? escaped : `'${escaped}'`;

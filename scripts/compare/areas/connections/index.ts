@@ -19,7 +19,7 @@ export interface Case {
 }
 
 interface World {
-  readonly servers: readonly { readonly server: Postgres; readonly admin: PostgresSession }[];
+  readonly servers: readonly { readonly server: Postgres; readonly query: Postgres['query'] }[];
   readonly locations: Locations;
   readonly cas: Readonly<Record<Case['ca'], string | undefined>>;
 }
@@ -59,7 +59,7 @@ export const area = defineArea<Case>({
       servers: await Promise.all(
         [secure, plain].map(async (server) => ({
           server,
-          admin: stack.use(await server.open(server)),
+          query: inTurn(stack.use(await server.open(server))),
         })),
       ),
       locations: {
@@ -113,6 +113,16 @@ async function startServer(identity?: TestIdentity): Promise<Postgres> {
   return server;
 }
 
+/** One session serves all cases, because a login to PostgreSQL costs more than a case. */
+function inTurn(session: PostgresSession): Postgres['query'] {
+  let last: Promise<unknown> = Promise.resolve();
+  return (text, values) => {
+    const rows = last.then(() => session.query(text, values));
+    last = rows.catch(() => {});
+    return rows;
+  };
+}
+
 async function play({ address, ca, fields }: Case, side: Side, world: World): Promise<void> {
   const at = (kind: string) => `database-shared/${kind}/${side.id}`;
   const password = USERS[address.user];
@@ -156,8 +166,8 @@ async function play({ address, ca, fields }: Case, side: Side, world: World): Pr
 async function find(username: string, { servers }: World) {
   const text =
     "SELECT shobj_description(oid, 'pg_authid')::json AS note FROM pg_roles WHERE rolname = $1";
-  for (const [at, { server, admin }] of servers.entries()) {
-    const [row] = await admin.query(text, [username]);
+  for (const [at, { server, query }] of servers.entries()) {
+    const [row] = await query(text, [username]);
     if (row !== undefined) return { server, session: { ...Object(row['note']), server: at } };
   }
   return undefined;

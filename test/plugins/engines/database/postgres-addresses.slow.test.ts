@@ -94,6 +94,14 @@ describe.runIf(hasPostgres)('a PostgreSQL connection', () => {
     await expect(connect(urlWith(rest))).rejects.toThrow(why);
   });
 
+  it('tries the next server if the rules of one refuse it', async () => {
+    const [socket] = await db.query('SHOW unix_socket_directories');
+    const hosts = `127.0.0.1,${String(socket?.['unix_socket_directories'])}`;
+    expect(await placeOf(await connect(urlWith(`/plain?sslmode=require&host=${hosts}`)))).toBe(
+      'plain',
+    );
+  });
+
   it('with a CA does not continue without TLS', async () => {
     const name = await connect(urlWith('/plain?sslmode=prefer'));
     await expect(

@@ -29,6 +29,13 @@ export function failureOf(what: string, error: unknown): StrongroomError {
   return serverRefused(what, code, HINTS[code]);
 }
 
+/** Whether pg_hba.conf has refused the connection. A failed login has the same code, but must not be repeated. */
+export function isRefusedByRules(error: unknown): boolean {
+  return (
+    codeOf(error) === '28000' && Reflect.get(Object(error), 'routine') === 'ClientAuthentication'
+  );
+}
+
 export function codeOf(error: unknown): string | undefined {
   const { code, errors } = (error ?? {}) as { readonly code?: unknown; readonly errors?: unknown };
   if (typeof code === 'string') return code;

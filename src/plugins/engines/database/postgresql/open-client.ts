@@ -5,7 +5,7 @@ import type { Reach } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
 import { type PostgresAddress, readAddress } from './address.ts';
-import { codeOf } from './failures.ts';
+import { codeOf, isRefusedByRules } from './failures.ts';
 
 const CONNECT_MS = 5_000;
 /** The server cancels a statement after this time, so that none continues after the vault has given up. */
@@ -123,13 +123,6 @@ export class ClientOpener {
       ...(tlsCertificate === '' ? {} : { cert: tlsCertificate, key: privateKey }),
     };
   }
-}
-
-/** Whether pg_hba.conf has refused the connection. A failed login has the same code, but isn't repeated without TLS. */
-function isRefusedByRules(error: unknown): boolean {
-  return (
-    codeOf(error) === '28000' && Reflect.get(Object(error), 'routine') === 'ClientAuthentication'
-  );
 }
 
 /** Makes sockets that only reach allowed addresses, because the driver has no option for name lookups. */

@@ -7,7 +7,7 @@ import { busy } from '../busy.ts';
 import { NO_IDLE } from '../connection-fields.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
 import { PrimaryPool } from '../primary-pool.ts';
-import { codeOf, failureOf, READ_ONLY } from './failures.ts';
+import { codeOf, failureOf, isRefusedByRules, READ_ONLY } from './failures.ts';
 import { ClientOpener, type Target } from './open-client.ts';
 
 const OPEN_MAX = 4;
@@ -132,7 +132,9 @@ export class PostgresConnections implements AsyncDisposable {
     const { default: driver } = await import('pg');
     const { login, details } = this.#settings;
     const { hosts } = this.#opener.address;
-    const { host, options } = await firstWorking(this.#hosts, isLoginRejected, async (server) => {
+    // Each server has its own pg_hba.conf.
+    const isForAll = (error: unknown) => isLoginRejected(error) && !isRefusedByRules(error);
+    const { host, options } = await firstWorking(this.#hosts, isForAll, async (server) => {
       const opened = await this.#opener.open(server, login);
       try {
         if (hosts.length > 1) await requireWritable(opened.client);
