@@ -89,10 +89,7 @@ export function textOf(address: Address, locations: Locations): string {
   if (hasHostParameter) pairs.push(['host', servers.map(({ host }) => host).join(',')]);
   if (hasPortParameter) pairs.push(['port', servers.map(({ port }) => port).join(',')]);
   if (!isUrl && database !== '') pairs.push(['dbname', database]);
-  const sorted = pairs
-    .map((pair, at) => ({ pair, rank: address.order[at] ?? 0 }))
-    .sort((a, b) => a.rank - b.rank)
-    .map(({ pair }) => pair);
+  const sorted = inOrder(pairs, address);
   if (!isUrl)
     return sorted
       .map(([key, value]) => `${key}${style === 'other' ? ' = ' : '='}${inKeywords(value, style)}`)
@@ -107,6 +104,11 @@ export function textOf(address: Address, locations: Locations): string {
   const query = sorted.map(([key, value]) => `${key}=${inValue(value)}`).join('&');
   const path = database === '' && style === 'sparing' ? '' : `/${inUrl(database, style)}`;
   return `${syntax}://${login}${hosts.join(',')}${path}${query && `?${query}`}`;
+}
+
+export function inOrder<T>(items: readonly T[], { order }: Address): readonly T[] {
+  const ranked = items.map((item, at) => ({ item, rank: order[at] ?? 0 }));
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ item }) => item);
 }
 
 function inUrl(value: string, style: Address['style']): string {

@@ -1,9 +1,11 @@
 import type { Deliberate } from '../../search/index.ts';
-import { USERS } from './addresses.ts';
+import { inOrder, USERS } from './addresses.ts';
 import type { Case } from './index.ts';
 
 const valuesOf = ({ address }: Case, name: string) =>
-  address.parameters.filter(([one]) => one === name).map(([, value]) => value);
+  inOrder(address.parameters, address)
+    .filter(([one]) => one === name)
+    .map(([, value]) => value);
 const sslmodeOf = (input: Case) =>
   valuesOf(input, 'sslrootcert').at(-1) === 'system'
     ? 'verify-full'
