@@ -28,7 +28,8 @@ export function softwareKey(pkcs8: Uint8Array): PrivateKey {
  * Whether a private key belongs to the public key that its encoding states. OpenSSL does not check that, so anybody can
  * write a "private key" for another's certificate.
  */
-export function isKeyPair(privateKey: KeyObject): boolean {
+export function isKeyPair(pkcs8: Uint8Array): boolean {
+  const privateKey = createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' });
   if (privateKey.asymmetricKeyType === 'rsa') {
     // A signature with forged numbers could take minutes.
     const { n, p } = privateKey.export({ format: 'jwk' });

@@ -435,7 +435,7 @@ describe('a certificate of a PKI engine', () => {
     own.ask(`POST ${namespace}auth/cert/login`, {}, { token: '', shown });
   /** Mounts a CA that the logins of a namespace trust, and returns a function that issues its certificates. */
   const trust = async (mount: string, namespace = '', home = '', keyType = 'ec') => {
-    await post(`${home}sys/mounts/${mount}`, { type: 'pki' });
+    await post(`${home}sys/mounts/${mount}`, { type: 'pki', seal_wrap: mount === 'wrapped' });
     const { certificate } = await post(`${home}${mount}/root/generate/internal`, {
       common_name: mount,
       key_type: keyType,
@@ -485,9 +485,24 @@ describe('a certificate of a PKI engine', () => {
       expect((await enter(shown, 'using/')).status).toBe(200);
       await post(`issuing/${mount}/revoke`, { serial_number: shown.serial_number });
       expect((await enter(shown, 'using/')).status).toBe(400);
+      await own.ask(`DELETE issuing/${mount}/issuer/default`);
+      expect((await enter(shown, 'using/')).status).toBe(400);
       await own.ask(`DELETE issuing/sys/mounts/${mount}`);
       expect((await enter(shown, 'using/')).status).toBe(400);
     }
+  });
+
+  it('is refused while the HSM of the engine that has revoked it is away, and others still log in', async () => {
+    await post('sys/namespaces/guarded');
+    const next = await trust('wrapped', '', 'guarded/');
+    const revoked = await next();
+    const valid = await next();
+    await post('guarded/wrapped/revoke', { serial_number: revoked.serial_number });
+    own.vault.set.hsmAway = true;
+    const statuses = [(await enter(revoked)).status, (await enter(valid)).status];
+    own.vault.set.hsmAway = false;
+    expect(statuses).toEqual([503, 200]);
+    expect((await enter(revoked)).status).toBe(400);
   });
 
   it('is refused if it is trusted by itself, and the engine of a namespace below has revoked it', async () => {

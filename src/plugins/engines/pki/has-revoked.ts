@@ -1,31 +1,43 @@
+import { isKeyPair } from '../../../formats/key-pairs/index.ts';
 import {
   authorityKeyIdIn,
   keyIdOf,
   type ReadCertificate,
   readCertificate,
 } from '../../../formats/x509/index.ts';
-import { equalBytes, hex, rethrowUnless } from '../../../lib/index.ts';
+import { equalBytes, hex, rethrowUnless, slicePacer } from '../../../lib/index.ts';
 import type { Revocations } from '../../../vault/index.ts';
 import { allIssuers, hasSigned } from './issuers.ts';
-import { type ListIn, readRecord } from './mount-records.ts';
+import { requireKey } from './keys.ts';
+import { type ListIn, namesIn, readRecord } from './mount-records.ts';
 import { kinds } from './records.ts';
 import { revocationOf } from './revocations.ts';
 import { pathOfSerial } from './serial-number.ts';
 
 export const revocations: Revocations = {
   hasRevoked,
-  kind: kinds.issuer,
-  // The id is computed, because a certificate can state any.
-  keyIdsIn: async (at) =>
-    (await allIssuers(at))
-      .filter(({ record }) => record.keyId !== undefined)
-      .map(({ certificate }) => hex(keyIdOf(certificate.publicKey))),
+  kind: kinds.key,
+  keyIdsIn,
   // The issuer of the last certificate is not in the chain, so only the id that it has written there can name it.
   keyIdsOf: (chain) =>
     chain
       .map((der) => readCertificate(der))
       .flatMap((one) => [hex(keyIdOf(one.publicKey)), authorityKeyIdIn(one.extensions) ?? '']),
 };
+
+/** Keys count instead of issuers, because an issuer may be deleted after its revocations, and can state any id. */
+async function keyIdsIn(at: ListIn): Promise<readonly string[]> {
+  const keyIds: string[] = [];
+  const pacer = slicePacer();
+  for (const id of await namesIn(at, 'key')) {
+    const { record, key } = requireKey(at, id);
+    // An earlier release imported keys without this check.
+    if (record.secret === undefined || isKeyPair(Buffer.from(record.secret, 'base64')))
+      keyIds.push(hex(keyIdOf(key.publicKey)));
+    await pacer.pause();
+  }
+  return keyIds;
+}
 
 /** Whether the mount has revoked one of some certificates, or one of them is a revoked issuer of the mount. */
 async function hasRevoked(at: ListIn, chain: readonly Uint8Array[]): Promise<boolean> {

@@ -88,8 +88,9 @@ function keyIn({ label, der }: PemBlock, id: string, name: string): NewKey {
     throw refused(
       'Cannot use the private key: its type must be RSA 2048, 3072 or 4096, P-256, P-384, P-521, Ed25519 or ML-DSA',
     );
-  if (!isKeyPair(key)) throw refused('The private key does not match the public key inside it');
-  return { id, name, type, pkcs8: key.export({ type: 'pkcs8', format: 'der' }) };
+  const pkcs8 = key.export({ type: 'pkcs8', format: 'der' });
+  if (!isKeyPair(pkcs8)) throw refused('The private key does not match the public key inside it');
+  return { id, name, type, pkcs8 };
 }
 
 /** Stores the new keys and issuers of a bundle. Keys come first, so that the issuers can be linked to them. */

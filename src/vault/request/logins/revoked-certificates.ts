@@ -54,6 +54,8 @@ export class RevokedCertificates {
   readonly #byKeyId = new Map<string, Set<Holder>>();
   readonly #staleNamespaces = new Set<string>();
   readonly #staleHolders = new Set<Holder>();
+  /** The mounts whose keys could not be read, because they are damaged or their HSM is away. */
+  #unreadable: readonly Holder[] = [];
   #isAllStale = true;
   #isWatching = false;
   #refreshed: Promise<unknown> = Promise.resolve();
@@ -87,6 +89,9 @@ export class RevokedCertificates {
       if (near.some((uuid) => equalBytes(uuid, mount.area(0).namespace))) continue;
       if (await engine.hasRevoked({ storage, mount }, chain)) return true;
     }
+    // The keys of these are unknown, so their answer doesn't count. But one that lists the certificate fails to read that.
+    for (const { engine, mount } of this.#unreadable)
+      await engine.hasRevoked({ storage, mount }, chain);
     return false;
   }
 
@@ -136,7 +141,7 @@ export class RevokedCertificates {
       }),
     );
     // Each mount is known before its keys are read, so that no later change is missed.
-    await refreshEach(this.#staleHolders, async (holder) => {
+    this.#unreadable = await refreshEach(this.#staleHolders, async (holder) => {
       using storage = this.#storage.aside().view();
       this.#setKeyIds(holder, await holder.engine.keyIdsIn({ storage, mount: holder.mount }));
     });
@@ -197,13 +202,22 @@ export class RevokedCertificates {
   }
 }
 
-/** Empties a set. A tenant's damaged or unavailable data stays in it for the next login, and does not stop this one. */
-async function refreshEach<T>(stale: Set<T>, read: (item: T) => Promise<void>): Promise<void> {
+/**
+ * Empties a set. A tenant's damaged or unavailable data stays in it for the next login, and does not stop this one.
+ * @returns those items.
+ */
+async function refreshEach<T>(
+  stale: Set<T>,
+  read: (item: T) => Promise<void>,
+): Promise<readonly T[]> {
+  const unreadable: T[] = [];
   for (const item of Array.from(stale)) {
     stale.delete(item);
     await read(item).catch((error: unknown) => {
       stale.add(item);
       if (!hasCode(error, 'barrier.tampered', 'seal.wrap-unavailable')) throw error;
+      unreadable.push(item);
     });
   }
+  return unreadable;
 }

@@ -181,7 +181,7 @@ function publicKeyOf(pem: string): Uint8Array {
     throw refused('Cannot read the private key: it is not in PEM, or is encrypted');
   }
   const isUsable = key.asymmetricKeyType === 'rsa' || anyKeyPairTypeOf(key) !== undefined;
-  if (!isUsable || !isKeyPair(key))
+  if (!isUsable || !isKeyPair(key.export({ type: 'pkcs8', format: 'der' })))
     throw refused('This private key does not match the certificate');
   return createPublicKey(key).export({ type: 'spki', format: 'der' });
 }
