@@ -163,6 +163,14 @@ const deliberate: readonly Deliberate<Case>[] = [
       ),
   },
   {
+    request: "A secret id whose `cidr_list` is no longer within its role's networks",
+    vault: 'never logs in',
+    ours: 'logs in from addresses that are in both',
+    why: 'each login is checked against both lists',
+    matches: ({ label, vaultMessage }) =>
+      label === 'log in' && vaultMessage.startsWith('failed to verify subset relationship'),
+  },
+  {
     request: 'Spaces around a custom role id or secret id',
     vault: 'stores them, so no login matches',
     ours: 'refuses the role id, and trims the secret id',
