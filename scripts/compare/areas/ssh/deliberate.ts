@@ -63,15 +63,17 @@ export const deliberate: readonly Deliberate<Case>[] = [
     vault: '400, or no backdating',
     ours: 'accepted, or the default',
     why: 'each has only one meaning',
-    matches: ({ at, direction, about, vaultMessage, input }) => {
+    matches: ({ label, at, direction, about, vault, vaultMessage, input }) => {
       const role: Body = input.role;
       if (at === 'from') return role['not_before_duration'] === '';
       const networks = [role['cidr_list'], role['exclude_cidr_list']].filter(Boolean).join();
+      const isLoose = /(?:^|,)10\.1\.2\.3(?:,|$)| |,,|^,|,$/.test(networks);
+      if (label === 'roles of the host') return isLoose && vault.length === 0;
       return (
         direction === 'we allow' &&
         ((/public_key/.test(vaultMessage) && about.key?.form === 'indented') ||
           (/algorithm/.test(vaultMessage) && about.body?.key_type === 'ecdsa') ||
-          (/CIDR/.test(vaultMessage) && /(?:^|,)10\.1\.2\.3(?:,|$)| |,,|^,|,$/.test(networks)) ||
+          (/CIDR/.test(vaultMessage) && isLoose) ||
           (/signature algorithm/.test(vaultMessage) &&
             'authority' in input &&
             input.authority !== 'rsa'))

@@ -116,7 +116,11 @@ export const deliberate: readonly Deliberate<Case>[] = [
     vault: 'some methods ignore them',
     ours: 'they mean `token_ttl` and so on',
     why: 'an ignored limit would give more access than was meant',
-    matches: ({ label, ours }) => label === 'takes an older name' && ours,
+    matches: ({ label, ours, message, about: { body } }) =>
+      (label === 'takes an older name' && ours) ||
+      (label === 'write login role' &&
+        /greater than 'token_max_ttl'/.test(message) &&
+        (isSet(body.ttl) || isSet(body.max_ttl))),
   },
   {
     request: 'A root token with an explicit maximum, but no TTL',
