@@ -129,6 +129,11 @@ const CORRECTIONS: readonly Difference[] = [
   },
   // Vault and all other releases answer 204, which some clients require.
   { releases: ['0b370333e'], what: /\bDELETE plain\/\S+ \| status was 200, is 204$/ },
+  // Such a role was stored, and then refused every login.
+  {
+    releases: ['0b370333e', '3dad9d2c0'],
+    what: /AppRole (?=[^|]*token_explicit_max_ttl)[^|]*"token_type":"batch"/,
+  },
   // Only nodes of 0.1.0 spoke this protocol, and only among themselves.
   {
     releases: ['3dad9d2c0'],

@@ -167,8 +167,8 @@ export function loginRecord(
 }
 
 /**
- * The type of a login's token. One with a limit on uses, a period or an explicit maximum lifetime must be stored,
- * whatever type was requested.
+ * The type of a login's token. One with a limit on uses, a period or an explicit maximum lifetime is stored, unless
+ * its role demands a batch token, whose TTL such a maximum limits.
  */
 function typeOfGrant(grant: TokenGrant, { tuning }: MountRef): 'service' | 'batch' {
   const { numUses = 0, periodMs = 0, explicitMaxTtlMs = 0, type = '' } = grant;
@@ -178,7 +178,6 @@ function typeOfGrant(grant: TokenGrant, { tuning }: MountRef): 'service' | 'batc
   const found = typeBy(chosen ?? (ofMount || type), '');
   if (found === 'service' || numUses + periodMs + explicitMaxTtlMs === 0) return found;
   if (type !== 'batch') return 'service';
-  throw invalidRequest(
-    'Cannot log in: batch tokens cannot have a period, an explicit max TTL or a use limit',
-  );
+  if (numUses + periodMs === 0) return 'batch';
+  throw invalidRequest('Cannot log in: batch tokens cannot have a period or a use limit');
 }

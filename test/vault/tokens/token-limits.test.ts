@@ -185,6 +185,9 @@ it('the type of a login token is that of its role, or else that of its mount', a
   }
   expect(await typeBy('batch', { tokenType: 'service' })).toBe('service');
   expect(await typeBy('service', { tokenType: 'batch' })).toBe('batch');
+  expect(await typeBy('service', { tokenType: 'batch', tokenExplicitMaxTtlMs: HOUR })).toBe(
+    'batch',
+  );
   expect(await typeBy('batch', { tokenNumUses: 2 })).toBe('service');
 });
 

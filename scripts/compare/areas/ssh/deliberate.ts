@@ -1,11 +1,7 @@
+import { durationMs } from '../../../../src/lib/index.ts';
 import type { Body, Deliberate } from '../../search/index.ts';
 import type { Case } from './cases.ts';
 
-const listOf = (text: unknown) =>
-  [text]
-    .join()
-    .split(',')
-    .map((part) => part.trim());
 const namesOf = (map: unknown) => Object.keys(map ?? {});
 
 export const deliberate: readonly Deliberate<Case>[] = [
@@ -85,32 +81,25 @@ export const deliberate: readonly Deliberate<Case>[] = [
     vault: 'is split and trimmed',
     ours: 'only with `allow_commas_in_identity_templates`',
     why: 'a name such as `x,root` must not allow `root`',
-    matches: ({ at, direction, about, message, input: { role } }) =>
+    matches: ({ at, direction, about, ours, vault, message, input: { role } }) =>
       (direction === 'we refuse' || at === 'principals') &&
       ['lister', 'spaced'].includes(about.caller) &&
       String(role['allow_commas_in_identity_templates']) !== 'true' &&
       /metadata/.test(
         [role['allowed_users'], role['default_user'], role['allowed_domains']].join(),
       ) &&
-      (at === 'principals' || /principal/.test(message)),
+      (at === 'principals'
+        ? ours.every((name: string) => vault.includes(name.trim()))
+        : /principal/.test(message)),
   },
   {
     request: 'An SSH request with `ttl=0`',
     vault: "gets the mount's default",
     ours: "gets the role's `ttl`",
     why: 'zero means that it is not set',
-    matches: ({ at, direction, about, vaultMessage }) =>
+    matches: ({ at, direction, about, ours, vaultMessage, input: { role } }) =>
       [0, ''].includes(about.body?.ttl) &&
-      (at === 'to' || (direction === 'we allow' && /ttl/.test(vaultMessage))),
-  },
-  {
-    request: 'The network `::/0`',
-    vault: 'has only IPv6 addresses',
-    ours: 'has all addresses',
-    why: 'an IPv4 address has an IPv6 form, too, and both get the same result',
-    matches: ({ label, about, input: { role } }) =>
-      ['password', 'roles of the host'].includes(label) &&
-      about.ip.includes('.') &&
-      listOf([role['cidr_list'], role['exclude_cidr_list']]).includes('::/0'),
+      ((at === 'to' && ours * 1000 <= Date.now() + (durationMs([role['ttl']].join()) ?? 0)) ||
+        (direction === 'we allow' && /ttl/.test(vaultMessage))),
   },
 ];

@@ -6,6 +6,7 @@ interface History {
   /** The step that made it, and its renewals. */
   readonly steps: readonly Step[];
   readonly isRoot: boolean;
+  readonly firstTtl: number;
   readonly parent?: History;
 }
 
@@ -16,8 +17,8 @@ const isLifetime = ({ at }: Difference) => at === 'ttl' || at === 'reportedTtl';
 /** A token's lifetime also depends on those of its ancestors. */
 const inLine = (
   token: History | undefined,
-  has: (steps: readonly Step[], isRoot: boolean) => boolean,
-): boolean => token !== undefined && (has(token.steps, token.isRoot) || inLine(token.parent, has));
+  has: (steps: readonly Step[], token: History) => boolean,
+): boolean => token !== undefined && (has(token.steps, token) || inLine(token.parent, has));
 /** The changes of roles and mounts between the creation of a token and its last renewal. */
 const changesBetween = (steps: readonly Step[], history: readonly Step[]) =>
   history
@@ -103,11 +104,10 @@ export const deliberate: readonly Deliberate<Case>[] = [
   {
     request: '`no_parent` with a role that has no `orphan`',
     vault: 'ignored',
-    ours: 'an orphan',
-    why: 'it needs `sudo`',
-    matches: ({ label, ours, about: { step } }) =>
-      label === 'has no parent' &&
-      ours &&
+    ours: 'an orphan, or 400 without `sudo`',
+    why: 'the caller relies on a token that outlives its parent',
+    matches: ({ label, ours, message, about: { step } }) =>
+      ((label === 'has no parent' && ours) || /sudo privileges/.test(message)) &&
       step.path === 'create/ROLE' &&
       isSet(step.body.no_parent),
   },
@@ -132,7 +132,7 @@ export const deliberate: readonly Deliberate<Case>[] = [
       one.ours < one.vault &&
       inLine(
         one.about,
-        ([made], isRoot) =>
+        ([made], { isRoot }) =>
           isRoot &&
           made !== undefined &&
           !['ttl', 'lease', 'period'].some((name) => isSet(bodyOf(made)[name])),
@@ -147,7 +147,9 @@ export const deliberate: readonly Deliberate<Case>[] = [
       isLifetime(one) &&
       inLine(
         one.about,
-        (steps) =>
+        (steps, { firstTtl }) =>
+          one.ours > 0 &&
+          one.ours <= firstTtl &&
           steps.length > 1 &&
           !isSet(bodyOf(steps.at(-1))['increment']) &&
           (steps.length > 2 || changesBetween(steps, one.about.history).length > 0),
@@ -189,7 +191,9 @@ export const deliberate: readonly Deliberate<Case>[] = [
       isLifetime(one) &&
       inLine(
         one.about,
-        ([made, renewal]) =>
+        ([made, renewal], { firstTtl }) =>
+          one.ours > 0 &&
+          one.ours <= Math.max(firstTtl, one.vault) &&
           made?.act === 'create' &&
           made.path === 'create/ROLE' &&
           renewal !== undefined &&
@@ -202,7 +206,7 @@ export const deliberate: readonly Deliberate<Case>[] = [
     vault: 'works from everywhere',
     ours: 'is bound to them',
     why: 'the role says so',
-    matches: ({ at, vault, about }) => at === 'networks' && vault.length === 0 && about.isRoot,
+    matches: ({ label, ours, about: { token } }) => label === 'is bound' && ours && token.ttl === 0,
   },
   {
     request: 'An empty duration in a role, or `ttl=0` beside `lease`',
@@ -213,5 +217,15 @@ export const deliberate: readonly Deliberate<Case>[] = [
       (one.label === 'takes an empty duration' && !one.ours) ||
       (isLifetime(one) &&
         inLine(one.about, ([made]) => bodyOf(made)['ttl'] === 0 && isSet(bodyOf(made)['lease']))),
+  },
+  {
+    request: "An AppRole role whose period exceeds the mount's maximum",
+    vault: '400',
+    ours: 'stored',
+    why: 'each period is cut to the maximum',
+    matches: ({ direction, label, vaultMessage }) =>
+      direction === 'we allow' &&
+      label === 'write login role' &&
+      /period.*maximum/.test(vaultMessage),
   },
 ];

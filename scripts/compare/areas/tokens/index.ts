@@ -55,6 +55,7 @@ interface Token {
   readonly token: string;
   readonly accessor: string;
   readonly isRoot: boolean;
+  readonly firstTtl: number;
   readonly parent?: Token;
   /** The step that made it, and those that have renewed it. */
   readonly steps: Step[];
@@ -73,7 +74,7 @@ class Story {
     this.#method = method;
     this.#side = side;
     this.#role = `auth/token/roles/${side.id}`;
-    this.#tokens = [{ token: side.token, accessor: '', isRoot: true, steps: [] }];
+    this.#tokens = [{ token: side.token, accessor: '', isRoot: true, firstTtl: 0, steps: [] }];
   }
 
   async take(step: Step): Promise<void> {
@@ -179,19 +180,21 @@ class Story {
 
   async #add(step: Step, { ok, auth }: Reply, parent: Token | undefined): Promise<void> {
     if (!ok) return;
+    const found = await this.#lookUp({ token: auth.client_token });
     const made = {
       token: auth.client_token,
       accessor: auth.accessor,
       isRoot: auth.policies?.includes('root'),
+      firstTtl: found.data.creation_ttl,
       steps: [step],
       ...(parent && { parent }),
     };
     this.#tokens.push(made);
     // These are verdicts, because the rest of the case depends on them.
-    const found = await this.#lookUp(made);
     const about = { step, token: found.data };
     this.#side.verdict('has no parent', auth.orphan, '', { about });
     this.#side.verdict('is stored', auth.token_type === 'service', '', { about });
+    this.#side.verdict('is bound', found.data.bound_cidrs?.length > 0, '', { about });
     this.#side.verdict('has default', auth.policies?.includes('default') ?? false, '', { about });
     this.#side.observe('new token', await this.#meaning(made, auth, found), {
       ...this.#about(made),
@@ -262,7 +265,7 @@ class Story {
     return lesser(data.ttl ?? 0, data.orphan ? 0 : await this.#secondsLeft(one.parent));
   }
 
-  #lookUp({ token }: Token): Promise<Reply> {
+  #lookUp({ token }: Pick<Token, 'token'>): Promise<Reply> {
     return this.#side.send('POST', 'auth/token/lookup', { token });
   }
 }

@@ -36,6 +36,7 @@ export const deliberate: readonly Deliberate<Case>[] = [
     why: 'a signature with another hash than the caller has named is not valid',
     matches: ({ label, about }) =>
       /(?:sign|verify)$/.test(label) &&
+      !['bit', 'cut', 'version 9', 'no prefix'].includes(about.item.made?.damage) &&
       !about.step.body.hash_algorithm &&
       !['', 'sha2-256'].includes(about.step.body.algorithm ?? ''),
   },
