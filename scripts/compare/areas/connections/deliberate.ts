@@ -40,7 +40,8 @@ export const deliberate: readonly Deliberate<Case>[] = [
     matches: ({ label, at, message, input }) =>
       input.ca === 'wrong' &&
       !sslmodeOf(input).startsWith('verify') &&
-      (/trusted CA|not support TLS|ECONNREFUSED/.test(message) || isOtherServer(label, at, input)),
+      (/trusted CA|not (?:support|speak) TLS|ECONNREFUSED/.test(message) ||
+        isOtherServer(label, at, input)),
   },
   {
     request: "PostgreSQL's `tls_ca` with `sslmode=disable` or `allow`, a socket, or several hosts",
