@@ -137,11 +137,12 @@ export const area = defineArea<readonly Step[]>({
       vault: "may be on its own CRL, or the default issuer's",
       ours: 'is on none, until that issuer is imported again',
       why: 'clients check a certificate only in the CRL of its issuer, and a root in none',
-      matches: ({ at, ours, vault, input }) =>
+      matches: ({ at, ours, vault, about }) =>
         at === 'revoked' &&
         ours.every((name: string) => vault.includes(name)) &&
-        (input.some(({ kind }) => kind === 'delete issuer') ||
-          vault.every((name: string) => ours.includes(name) || ROOT.test(name))),
+        vault.every(
+          (name: string) => [...ours, ...about.orphans].includes(name) || ROOT.test(name),
+        ),
     },
     {
       request: '`revocation_signature_algorithm` with another digest than that of the curve',
@@ -187,6 +188,9 @@ class Mount {
   readonly #pems: ReadonlyMap<string, string>;
   /** Names and ids, sorted by name. */
   #issuers: readonly (readonly [name: string, id: string])[] = [];
+  /** The leaves and issuers whose own issuer has been deleted. */
+  readonly #orphans: string[] = [];
+  readonly #signers: string[] = [];
   #hasDefault = false;
   #withKey: readonly string[] = [];
   readonly #leaves: { serial_number: string; certificate: string; private_key: string }[] = [];
@@ -218,6 +222,7 @@ class Mount {
         certificate: data.certificate,
         private_key: data.private_key,
       });
+      this.#signers.push(...namesIn(data.issuing_ca));
       const chain = namesIn((data.ca_chain ?? []).join('\n'));
       return this.#side.observe('chain', {
         issuer: namesIn(data.issuing_ca),
@@ -249,6 +254,13 @@ class Mount {
     const named = listed
       .map(([id, info]) => ({ id, info, name: nameOfSerial(info.serial_number) ?? '' }))
       .sort((a, b) => a.name.localeCompare(b.name));
+    for (const [gone] of this.#issuers.filter(([old]) => !named.some(({ name }) => name === old)))
+      this.#orphans.push(
+        ...this.#signers.flatMap((signer, at) => (signer === gone ? [`leaf ${at}`] : [])),
+        ...CERTIFICATES.filter(
+          (name) => name === gone || name.split(' ')[2] === gone.split(' ')[0],
+        ),
+      );
     this.#issuers = named.map(({ name, id }) => [name, id]);
     const having = (is: (info: (typeof named)[number]['info']) => boolean) =>
       named.filter(({ info }) => is(info)).map(({ name }) => name);
@@ -294,7 +306,10 @@ class Mount {
       serial.replaceAll(':', '').toUpperCase(),
     );
     for (const [name, id] of this.#issuers) {
-      const options = { isProbe: true, about: { name, hasKey: this.#withKey.includes(name) } };
+      const options = {
+        isProbe: true,
+        about: { name, hasKey: this.#withKey.includes(name), orphans: this.#orphans },
+      };
       const { ok, data } = await this.#side.ask(
         'read CRL',
         'GET',

@@ -1,9 +1,17 @@
 /** Checks the names of a certificate against an authority's constraints, both before signing and at a login. */
 import { domainToASCII } from 'node:url';
-import { addressText, derInside, derValues, hex, isLike, latin1Text } from '../../lib/index.ts';
+import {
+  addressText,
+  type DerValue,
+  derInside,
+  derValues,
+  hex,
+  isLike,
+  latin1Text,
+} from '../../lib/index.ts';
 import { readAttributes } from './distinguished-name.ts';
-import { extensionIds, nameParts } from './object-ids.ts';
-import type { ReadCertificate } from './read-certificate.ts';
+import { dottedId, extensionIds, nameParts } from './object-ids.ts';
+import { type ReadCertificate, required } from './read-certificate.ts';
 
 /** A name in a certificate (GeneralName, RFC 5280 4.2.1.6). Its tag says which form it has. */
 export interface CertificateName {
@@ -28,6 +36,7 @@ export interface NameConstraints {
 /** The tags of the name forms. */
 export const nameForms = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87, directory: 0xa4 } as const;
 const OTHER_NAME = 0xa0;
+const USER_PRINCIPAL_NAME = '1.3.6.1.4.1.311.20.2.3';
 const EMAIL_ADDRESS = '1.2.840.113549.1.9.1';
 
 /**
@@ -137,7 +146,7 @@ function kindOf({ tag, content }: CertificateName): string {
 type Form = (name: Uint8Array) => ((base: Uint8Array) => boolean) | undefined;
 
 const forms = new Map<number, Form>([
-  [nameForms.dns, (name) => (base) => base.length === 0 || isDomain(text(name), text(base))],
+  [nameForms.dns, (name) => (base) => isDomain(text(name), text(base))],
   [nameForms.uri, uriForm],
   [nameForms.email, mailboxForm],
   [
@@ -145,6 +154,7 @@ const forms = new Map<number, Form>([
     (name) => ([4, 16].includes(name.length) ? (base) => isAddressIn(name, base) : undefined),
   ],
   [nameForms.directory, directoryForm],
+  [OTHER_NAME, principalForm],
 ]);
 
 function text(bytes: Uint8Array): string {
@@ -156,9 +166,9 @@ function isDomain(host: string, base: string): boolean {
   return isHost(host, base) || host.endsWith(`.${base}`);
 }
 
-/** Whether a host matches a constraint. One that begins with a dot includes only the subdomains. */
+/** Whether a host matches a constraint. One that begins with a dot includes only the subdomains, and an empty one all. */
 function isHost(host: string, base: string): boolean {
-  return base.startsWith('.') ? host.endsWith(base) : host === base;
+  return base === '' || base.startsWith('.') ? host.endsWith(base) : host === base;
 }
 
 /** The host of a URI. It matches none for which parsers disagree, such as one with a backslash or an escaped host. */
@@ -183,6 +193,16 @@ function mailboxForm(name: Uint8Array): ReturnType<Form> {
       ? local === wanted.local && host === wanted.host
       : isHost(host, wanted.host);
   };
+}
+
+/** Windows constrains a user principal name like a mailbox. No other type of otherName can be compared. */
+function principalForm(name: Uint8Array): ReturnType<Form> {
+  const [id, wrapped] = derValues(name);
+  if (id === undefined || dottedId(id.content) !== USER_PRINCIPAL_NAME) return undefined;
+  const lowerCase = (value: DerValue | undefined) =>
+    Buffer.from(text(required(derValues(required(value).content)[0]).content), 'latin1');
+  const isWithin = mailboxForm(lowerCase(wrapped));
+  return isWithin && ((base) => isWithin(lowerCase(derValues(base)[1])));
 }
 
 /** Whether an IP address is within a name constraint, which is an address followed by its mask. */

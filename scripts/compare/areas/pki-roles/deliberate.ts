@@ -37,6 +37,16 @@ const hasLimits = ({ csr, request }: Difference['about']) =>
     JSON.stringify([csr?.extensions, request]),
   );
 
+/** Whether our CA has each kind of limit that Vault's has. */
+function isNarrower({ at, ours, vault }: Difference): boolean {
+  if (at === 'purposes') return vault.length === 0;
+  // The path length is the last byte, if there is one.
+  if (at === 'basicConstraints') return ours?.length === 16 && (vault.length < 16 || ours < vault);
+  if (at !== 'nameConstraints' || ours === undefined) return false;
+  const kept = (one: string) => (one.startsWith('permitted') ? one.slice(0, 11) : one);
+  return (vault ?? []).every((one: string) => ours.map(kept).includes(kept(one)));
+}
+
 export const deliberate: readonly Deliberate[] = [
   {
     request:
@@ -62,10 +72,9 @@ export const deliberate: readonly Deliberate[] = [
       one.direction === 'we allow' &&
       (/пример.*IA5String/.test(one.vaultMessage) ||
         (/not allowed by this role/.test(one.vaultMessage) &&
-          /пример|xn--e1|bücher|xn--b|straße|xn--s|Example\.COM/.test(
-            `${one.vaultMessage} ${one.about.role?.allowed_domains}`,
-          ) &&
-          /пример|xn--|bücher|straße|example\.com/i.test(one.vaultMessage))),
+          (/пример|xn--|bücher|straße|Example\.COM/.test(one.vaultMessage) ||
+            (/example\.com/.test(one.vaultMessage) &&
+              /Example\.COM/.test(one.about.role?.allowed_domains))))),
   },
   {
     request: 'An IP address as a common name, among host names, or as a range of a constraint',
@@ -215,7 +224,7 @@ export const deliberate: readonly Deliberate[] = [
     matches: (one) =>
       isIntermediate(one) &&
       hasLimits(one.about) &&
-      (isIn('basicConstraints nameConstraints purposes', one.at) || /in common/.test(one.message)),
+      (isNarrower(one) || /in common/.test(one.message)),
   },
   {
     request: 'A name that a CA may not certify for OpenSSL, Go or a certificate login',
@@ -228,12 +237,15 @@ export const deliberate: readonly Deliberate[] = [
         return (
           /a domain has the form/.test(message) || /leaf doesn't have a SAN/.test(vaultMessage)
         );
+      const fields = JSON.stringify(input);
       // For Go, a domain of mailboxes or URIs has hosts below it, and a wildcard is just one name.
       return (
-        /[@*]|:\/\//.test(name) ||
+        (name.includes('://') && fields.includes('_uri_domains')) ||
+        (name.includes('@') && fields.includes('_email_addresses')) ||
+        (name.includes('*') && fields.includes('excluded_dns_domains')) ||
         INVALID.test(name) ||
         /^[\d.]+$|::/.test(name) ||
-        /"request":\{[^}]*"(?:permitted|excluded)_/.test(JSON.stringify(input))
+        /"request":\{[^}]*"(?:permitted|excluded)_/.test(fields)
       );
     },
   },

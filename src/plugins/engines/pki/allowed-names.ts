@@ -51,7 +51,7 @@ export function allowNames(role: Role, wanted: WantedNames, requester: Requester
     throw refused(`common name ${quotedName(commonName)}${isValidName(commonName) ? '' : INVALID}`);
   const inSans = wanted.isCommonNameAlt ? [commonName] : [];
   const isAddress = (name: string) => isIP(name) !== 0;
-  const isEmail = (name: string) => /^\S*@\S*$/.test(name);
+  const isEmail = (name: string) => name.includes('@') && !/\s/.test(name);
   // Only a common name may be free text. It is then left out of the alternative names.
   const dns = [...inSans.filter((name) => readHostName(name) !== undefined), ...altNames.dns]
     .filter((name) => !isAddress(name))
@@ -82,9 +82,11 @@ export function allowNames(role: Role, wanted: WantedNames, requester: Requester
 
 const INVALID = ': it is not valid in a certificate, so programs would read it differently';
 
-/** Whether a common name is valid in a certificate, or is free text that no program takes for a host or mailbox. */
+/** Whether a common name is valid in a certificate, or is free text that no program takes for a host, mailbox or address. */
 const isValidName = (name: string): boolean =>
-  !/^\S*[.@]\S*$/.test(name) || Boolean(readHostName(name) ?? emailOf(name) ?? isIP(name));
+  /\s/.test(name) ||
+  !/[.@]|^\d+$/.test(name) ||
+  Boolean(readHostName(name) ?? emailOf(name) ?? isIP(name));
 
 function isCommonNameAllowed(role: Role, name: string, domains: Domains): boolean {
   const kinds = role.cnValidations;
@@ -143,8 +145,7 @@ class Domains {
     const { displayName } = this.#requester;
     const hasName = role.allowTokenDisplayname && displayName !== '';
     if (hasName && (name === displayName || isOf(displayName.toLowerCase()))) return true;
-    // Templates stay as they are, because the conversion could turn a requester's value into another name, or a "*".
-    const listed = role.allowedDomains.map((one) => (!one.includes('{{') && asciiHost(one)) || one);
+    const listed = role.allowedDomains.map(dnsFormOf);
     return filled(listed, role.allowedDomainsTemplate, this.#requester)
       .map((domain) => domain.toLowerCase())
       .some((domain) => domain !== '' && (isOf(domain) || this.#isLike(domain, name, host)));
@@ -154,6 +155,16 @@ class Domains {
     const isPattern = this.#role.allowGlobDomains && pattern.includes('*');
     return isPattern && isLike(pattern, pattern.includes('@') ? name : host);
   }
+}
+
+/** Converts a role's domain, unless that could change what a template or a "*" matches. */
+function dnsFormOf(domain: string): string {
+  const ascii = asciiHost(domain);
+  const written = domain.split('.');
+  const keepsPatterns = ascii
+    .split('.')
+    .every((one) => !one.includes('*') || written.includes(one));
+  return ascii !== '' && keepsPatterns && !domain.includes('{{') ? ascii : domain;
 }
 
 /** Fills in the identity templates of a role's patterns. A template without a value allows nothing. */

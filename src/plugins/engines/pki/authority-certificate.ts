@@ -70,7 +70,7 @@ export function keptName(subject: Uint8Array, known: readonly Uint8Array[]): Uin
 const LAST_MS = Date.UTC(9999, 11, 31);
 
 /**
- * A CA's TTL is never shortened, because all its certificates would fail together when nobody expects it.
+ * A CA's TTL is never shortened to the mount's, because all its certificates would fail together when nobody expects it.
  * @throws StrongroomError `request.invalid` if it exceeds a limit that somebody has set.
  */
 export function authorityLife(request: RequestedAuthority, at: Parameters<typeof lifeOf>[2]): Life {

@@ -66,6 +66,12 @@ describe('host names', () => {
       'ftp1.example.com',
       false,
     ],
+    [
+      'a pattern in another alphabet',
+      { allowedDomains: ['＊.example'], allowGlobDomains: true },
+      'a.example',
+      false,
+    ],
     ['localhost', below, 'localhost', true],
     ['localhost', { ...below, allowLocalhost: false }, 'localhost', false],
     ['any name', { allowAnyName: true }, 'a.example.org', true],
