@@ -214,6 +214,7 @@ const mayImport = {
   'formats/reports': [],
   // A door of its own: `strongroom run` starts without the agent.
   'delivery/run': [
+    'formats/yaml',
     'outbound/reach',
     'delivery',
     'outbound/egress',

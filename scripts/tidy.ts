@@ -118,9 +118,12 @@ const HARMLESS: ReadonlySet<string> = new Set([
   'found.secret !== found.groups',
   'kind === systemKind.ofToken',
   'location.kind === systemKind.token',
+  'other.secret === secret',
+  'password === PLACEHOLDERS.password',
   'reviewer === token',
   'token !== bearer',
   'token === next',
+  'value === PLACEHOLDERS.password',
 ]);
 
 /**

@@ -68,7 +68,9 @@ function options(values: Readonly<Record<string, string>>): Uint8Array {
   return concatBytes(
     ...names.flatMap((name) => {
       const value = values[name] ?? '';
-      return [string(name), string(value === '' ? '' : string(value))];
+      // OpenSSH cannot parse a certificate in which one of these two has no value.
+      const isFlag = value === '' && !['force-command', 'source-address'].includes(name);
+      return [string(name), string(isFlag ? '' : string(value))];
     }),
   );
 }
