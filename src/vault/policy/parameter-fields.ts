@@ -48,6 +48,8 @@ export const SPREAD = '.';
 export const REBUILT = '+';
 /** Prefix for the list of a field's values that arrive inside another field, such as a batch or a signing request. */
 export const CARRIED = '>';
+/** Lists the fields that an item of a batch lacks. It has this prefix so that `allowed_parameters` need not list it. */
+export const LACKING = `${CARRIED}-`;
 
 /**
  * The fields of an operation's requests by each name that a rule may use: the canonical name, Vault's name and older

@@ -3,6 +3,9 @@ import { isLike, isPayload } from '../../lib/index.ts';
 import type { ParameterField } from './parameter-fields.ts';
 import { spellingsOf } from './spellings.ts';
 
+/** The most items of a text whose spellings a denial derives, which is slow. OpenSSH accepts as many principals. */
+const TEXT_ITEMS_MAX = 256;
+
 /**
  * The values that a rule lists for one field. The comparison is Vault's since 1.21 (`vault/acl.go`): an empty list
  * means any value. A list in a request is allowed if all its items are, and denied if one of them is. The same holds
@@ -18,7 +21,7 @@ export class ParameterValues {
   readonly #patterns: readonly unknown[];
   readonly #hasUnreadable: boolean;
   /** The patterns for single values. */
-  #allowedTexts: readonly string[] | undefined;
+  #allowedTexts: readonly { readonly pattern: string; readonly forEmail: string }[] | undefined;
   #deniedTexts: readonly string[] | undefined;
 
   constructor(written: readonly unknown[], field: ParameterField) {
@@ -48,6 +51,8 @@ export class ParameterValues {
     if (this.isAny || this.#hasUnreadable) return true;
     return this.#formsOf(value).some((form) => {
       const items = [...new Set(itemsOf(form))];
+      const isText = this.#field.isText === true && typeof form === 'string';
+      if (isText && items.length > TEXT_ITEMS_MAX) return true;
       return [form, ...items].some((one) => this.#denies(one)) || this.#deniesAsSet(form);
     });
   }
@@ -58,12 +63,17 @@ export class ParameterValues {
 
   #allows(value: unknown): boolean {
     if (!isScalar(value)) return this.#listsWhole(value);
-    this.#allowedTexts ??= this.#texts().map((pattern) => {
-      const folded = this.#fold(pattern);
-      return wildcardsOf(folded) === wildcardsOf(pattern) ? folded : pattern;
+    this.#allowedTexts ??= this.#texts().map((written) => {
+      const folded = this.#fold(written);
+      const pattern = wildcardsOf(folded) === wildcardsOf(written) ? folded : written;
+      // "Ana*" is folded like a host name, but in an e-mail address it matches the user, whose case matters.
+      return { pattern, forEmail: /^[^@]*\*$/.test(written) ? written : pattern };
     });
     const text = this.#fold(String(value));
-    return this.#allowedTexts.some((pattern) => isGlobMatch(pattern, text));
+    const isEmail = this.#field.isCertifiedName === true && text.includes('@');
+    return this.#allowedTexts.some((one) =>
+      isGlobMatch(isEmail ? one.forEmail : one.pattern, text),
+    );
   }
 
   #denies(value: unknown): boolean {
@@ -82,7 +92,8 @@ export class ParameterValues {
     const lists = this.#patterns.filter((pattern) => itemsOf(pattern)?.length);
     if (lists.length === 0) return false;
     const keyOf = (list: unknown) => {
-      const items = (itemsOf(list) ?? [list]).filter(isScalar).filter((item) => item !== '');
+      const distinct = [...new Set(itemsOf(list) ?? [list])];
+      const items = distinct.filter(isScalar).filter((item) => item !== '');
       return [...new Set(items.map((item) => this.#spellings(String(item)).at(-1) ?? ''))]
         .sort()
         .join();
@@ -186,7 +197,8 @@ function wildcardsOf(pattern: string): number {
 function isCertifiedMatch(pattern: string, name: string): boolean {
   const [label = ''] = name.split('.', 1);
   const [meant = ''] = pattern.split('.', 1);
-  const isCovered = label.includes('*') && isLike(label, meant);
+  // Two labels with wildcards count as overlapping, as "b*" and "*bank" do.
+  const isCovered = label.includes('*') && (meant.includes('*') || isLike(label, meant));
   return (
     isGlobMatch(pattern, name) ||
     (isCovered && isGlobMatch(pattern, meant + name.slice(label.length)))

@@ -1,5 +1,11 @@
 import type { Payload } from '../../lib/index.ts';
-import { CARRIED, ParameterFields, type ParameterScope, SPREAD } from './parameter-fields.ts';
+import {
+  CARRIED,
+  LACKING,
+  ParameterFields,
+  type ParameterScope,
+  SPREAD,
+} from './parameter-fields.ts';
 import { ParameterValues } from './parameter-values.ts';
 import type { ParameterRules } from './policy-rule.ts';
 
@@ -191,8 +197,11 @@ function isCarried(name: string, value: unknown): value is readonly unknown[] {
   return name.startsWith(CARRIED) && Array.isArray(value);
 }
 
+/** A field that an item of a batch lacks counts as missing, because the handler ignores the request's own value. */
 function hasAny(parameters: Payload, names: readonly string[]): boolean {
-  return names.some((name) => Object.hasOwn(parameters, name));
+  const lacking = parameters[LACKING];
+  const isLacking = (name: string) => Array.isArray(lacking) && lacking.includes(name);
+  return names.some((name) => Object.hasOwn(parameters, name) && !isLacking(name));
 }
 
 function valuesByName(rules: ParameterRules, fields: ParameterFields): ValuesByName {

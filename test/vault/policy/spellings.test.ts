@@ -116,6 +116,14 @@ it.each([
   ['denied_parameters = { alt_names = [] }', 'common_name', 'a.example', 200],
   ['denied_parameters = { alt_names = [] }', 'names of a CSR', 'a.example', 403],
   ['denied_parameters = { ip_sans = [] }', 'alt_names', '10.0.0.1', 403],
+  ['denied_parameters = { alt_names = ["*bank.example.com"] }', 'alt_names', 'b*.example.com', 403],
+  ['denied_parameters = { alt_names = ["*bank.example.com"] }', 'alt_names', 'b*.example.org', 200],
+  ['denied_parameters = { alt_names = ["bank*"] }', 'alt_names', '*k.example.com', 403],
+  ['allowed_parameters = { alt_names = ["Ana*"] }', 'alt_names', 'Ana@example.com', 200],
+  ['allowed_parameters = { alt_names = ["Ana*"] }', 'alt_names', 'ana@example.com', 403],
+  ['allowed_parameters = { alt_names = ["Ana*"] }', 'alt_names', 'Ana.example.com', 200],
+  ['allowed_parameters = { alt_names = ["*Ana*"] }', 'alt_names', 'ana@example.com', 403],
+  ['allowed_parameters = { alt_names = ["*.Example"] }', 'alt_names', 'ana@a.Example', 200],
   // A certificate login could tell the two subjects apart.
   ['allowed_parameters = { common_name = ["ana"] }', 'common_name', 'ANA', 403],
   ['allowed_parameters = { csr = [], ttl = [] }', 'names of a CSR', 'a.example', 200],
@@ -155,6 +163,27 @@ it('a denied serial number is not revoked in another spelling, or by its certifi
   const serial_number = `00-${data.serial_number.toUpperCase().replaceAll(':', '-')}`;
   for (const body of [{ serial_number }, { certificate: data.certificate }])
     expect((await post('pki/revoke', body, token)).status).toBe(403);
+});
+
+it('a text with too many items to compare counts as denied, except in a secret', () => {
+  const denies = (count: number, isText: boolean) =>
+    new ParameterValues(['root'], { name: 'names', isText }).deny(
+      Array.from({ length: count }, (_, at) => `::${at}`).join(),
+    );
+  expect([denies(256, true), denies(257, true), denies(257, false)]).toEqual([false, true, false]);
+});
+
+it('a required field must be in each item of a batch that can have it', async () => {
+  const token = await tokenFor(
+    'required_parameters = ["associated_data", "type"], allowed_parameters = { associated_data = [], type = [], batch_input = [] }',
+  );
+  const without = { context: 'YQ==', plaintext: 'YQ==' };
+  const complete = { ...without, associated_data: 'YQ==' };
+  const encrypt = async (...batch_input: Payload[]) => {
+    const body = { associated_data: 'YQ==', type: 'aes256-gcm96', batch_input };
+    return (await post('transit/encrypt/k', body, token)).status;
+  };
+  expect([await encrypt(complete, complete), await encrypt(complete, without)]).toEqual([200, 403]);
 });
 
 it('a denied list is denied in any order', async () => {

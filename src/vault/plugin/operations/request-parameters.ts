@@ -14,6 +14,7 @@ import {
   CARRIED,
   type DeclaredParameters,
   durationValues,
+  LACKING,
   type ParameterField,
   type ParameterTraits,
   REBUILT,
@@ -54,7 +55,7 @@ export function providedParameters(
     if (field === undefined || value === undefined) continue;
     if ((name === 'mount' || name === 'path') && inPath.has(name)) continue;
     const { scope = field.isSpread ? 'none' : undefined, sentAt, sentValue } = field.inRules ?? {};
-    const isGiven = field.optional === true || !isDefault(value);
+    const isGiven = isProvided(field, value);
     if (sentAt !== undefined && (isGiven || sentValue !== undefined)) {
       const sent = sentValue ? sentValue(value as never, request) : nestedJson(name, field, value);
       if (sent !== undefined) setAt(input, (REBUILT + sentAt).split('.'), sent);
@@ -63,7 +64,7 @@ export function providedParameters(
     if (field.isSpread === true)
       Object.assign(input, spreadParameters(membersOf(name, field, request)));
     if (field.inRules?.isBatch === true && Array.isArray(value))
-      Object.assign(input, carriedParameters(spec, value.filter(isPayload)));
+      Object.assign(input, batchParameters(spec, field, value.filter(isPayload)));
     if (scope !== 'none') input[policyName(name)] = unwrapped(field, value);
   }
   return input;
@@ -71,9 +72,9 @@ export function providedParameters(
 
 /** The values of a request's fields that arrive inside another field, such as the items of a batch. */
 export function carriedParameters(spec: MessageSpec, items: readonly Payload[]): Payload {
-  const carried = Object.entries(spec).flatMap(([name, { optional }]) => {
+  const carried = Object.entries(spec).flatMap(([name, field]) => {
     const values = [...new Set(items.map((item) => item[name]))].filter((value) =>
-      optional === true ? value !== undefined : !isDefault(value),
+      isProvided(field, value),
     );
     return values.length === 0 ? [] : [[CARRIED + policyName(name), values] as const];
   });
@@ -127,6 +128,19 @@ export function declaredParameters(
     });
   }
   return { byName, traits };
+}
+
+function batchParameters(
+  spec: MessageSpec,
+  { type }: FieldSpec,
+  items: readonly Payload[],
+): Payload {
+  const item = typeof type === 'object' && 'list' in type ? type.list : type;
+  const fields = typeof item === 'object' && 'message' in item ? item.message : {};
+  const lacking = Object.entries(fields)
+    .filter(([name, field]) => items.some((one) => !isProvided(field, one[name])))
+    .map(([name]) => policyName(name));
+  return { ...carriedParameters(spec, items), [LACKING]: lacking };
 }
 
 function membersOf(name: string, { inRules }: FieldSpec, request: Payload): Payload {
@@ -201,9 +215,9 @@ function jsonOf(type: FieldSpec['type'], value: unknown): unknown {
   if (typeof item === 'string' || !('message' in item)) return value;
   return value.filter(isPayload).map((message) => {
     const members = Object.entries(item.message).flatMap(([name, spec]) =>
-      (spec.optional === true ? message[name] === undefined : isDefault(message[name]))
-        ? []
-        : [[httpNames(name, spec)[0] ?? name, nestedJson(name, spec, message[name])] as const],
+      isProvided(spec, message[name])
+        ? [[httpNames(name, spec)[0] ?? name, nestedJson(name, spec, message[name])] as const]
+        : [],
     );
     return Object.fromEntries(members);
   });
@@ -237,6 +251,10 @@ function policyText(text: string): string {
 /** Clients may write flags as Go does: "1", "t" and "TRUE" all mean true. */
 function flagText(text: string): string {
   return String(booleanIn(text) ?? text);
+}
+
+function isProvided({ optional }: FieldSpec, value: unknown): boolean {
+  return optional === true ? value !== undefined : !isDefault(value);
 }
 
 function isDefault(value: unknown): boolean {
