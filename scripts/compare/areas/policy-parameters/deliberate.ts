@@ -63,13 +63,15 @@ export const deliberate: readonly Deliberate<Case>[] = [
     ours: 'compares the list and each item',
     why: '`web-*` must not allow `web-1,root`',
     matches: (difference) =>
-      someField(difference, (name, sent) =>
-        listedFor(difference, name).some((listed) =>
+      someField(difference, (name, sent) => {
+        const isListAsText = listedFor(difference, name).some((listed) =>
           typeof sent === 'string'
             ? sent.includes(',') || Array.isArray(listed)
             : String(listed).includes(',') && Array.isArray(sent),
-        ),
-      ),
+        );
+        const isSafe = difference.direction === 'we refuse' || allowsItems(difference, name, sent);
+        return isListAsText && isSafe;
+      }),
   },
   {
     request: 'Rules about parameters, and a field with `0`, `false` or an empty value',
@@ -81,7 +83,8 @@ export const deliberate: readonly Deliberate<Case>[] = [
         const isEmpty = /^(?:""|0|"?false"?|\[\]|\{\})$/.test(JSON.stringify(sent));
         if (!isEmpty) return false;
         if (isSecret(difference)) return sent === '' && listedFor(difference, name).length > 0;
-        return difference.direction === 'we allow' || namesIn(difference).includes(name);
+        if (difference.direction === 'we allow') return refusesField(difference, name, sent);
+        return namesIn(difference).includes(name);
       }),
   },
   {
@@ -102,7 +105,10 @@ export const deliberate: readonly Deliberate<Case>[] = [
     vault: '403',
     ours: 'allowed',
     why: 'it can only prevent the write',
-    matches: ({ direction, about }) => direction === 'we allow' && 'cas' in about.body,
+    matches: (difference) =>
+      difference.direction === 'we allow' &&
+      'cas' in difference.about.body &&
+      isUnlisted(difference, 'cas'),
   },
 ];
 
@@ -140,6 +146,42 @@ function listedFor(
   return input.limits
     .flatMap((limits) => kinds.flatMap((kind) => Object.entries(limits[kind] ?? {})))
     .flatMap(([field, values]) => (field.toLowerCase() === name.toLowerCase() ? values : []));
+}
+
+/** Whether each item of a list is allowed, or the list as a whole, and no item is denied. */
+function allowsItems(difference: Difference, name: string, sent: unknown): boolean {
+  const allowed = listedFor(difference, name, ['allowed_parameters']);
+  const denied = listedFor(difference, name, ['denied_parameters']);
+  const isAmong = (patterns: readonly unknown[], text: string) =>
+    patterns.some((pattern) => isLike(String(pattern), text));
+  const items = itemsOf(sent);
+  const isAllowed =
+    allowed.map(String).includes(String(sent)) || items.every((item) => isAmong(allowed, item));
+  return isAllowed && ![String(sent), ...items].some((text) => isAmong(denied, text));
+}
+
+/** Whether a rule refuses this very field, if it counts. */
+function refusesField(difference: Difference, name: string, sent: unknown): boolean {
+  const denied = keysOf(difference, 'denied_parameters');
+  const allowed = listedFor(difference, name, ['allowed_parameters']);
+  return (
+    denied.includes('*') ||
+    denied.includes(name.toLowerCase()) ||
+    isUnlisted(difference, name) ||
+    (allowed.length > 0 && !allowed.includes(sent))
+  );
+}
+
+/** Whether there is a list of allowed fields, which lacks this one. */
+function isUnlisted(difference: Difference, name: string): boolean {
+  const allowed = keysOf(difference, 'allowed_parameters');
+  return allowed.length > 0 && !allowed.includes('*') && !allowed.includes(name.toLowerCase());
+}
+
+function keysOf({ input }: Difference, kind: (typeof KINDS)[number]): readonly string[] {
+  return input.limits
+    .flatMap((limits) => Object.keys(limits[kind] ?? {}))
+    .map((name) => name.toLowerCase());
 }
 
 function namesIn({ input }: Difference): readonly string[] {
