@@ -13,7 +13,7 @@ import {
   isOfAlias,
   type MergedEntity,
 } from './identity-records.ts';
-import { aliasKey, anyCaseKey, foldedName } from './names.ts';
+import { aliasKey, anyCaseKey, foldedKey, foldedName } from './names.ts';
 
 /** Limit on a chain of merged entities. */
 const MERGES_MAX = 64;
@@ -102,7 +102,7 @@ export function putAnyCase(
 ): void {
   const key = anyCaseKey(mount.type, name);
   const names = identityArea(namespace, identityKind.aliasName);
-  if (key !== undefined && !storage.has(names, [mount.uuid, key]))
+  if (key !== undefined && entityIdOfAnyCase(storage, namespace, mount, name) === undefined)
     storage.put(names, [mount.uuid, key], encodeRecord({ id: entity, alias: id }));
 }
 
@@ -124,13 +124,26 @@ export function entityIdOfAlias(
 ): string | undefined {
   const names = identityArea(namespace, identityKind.aliasName);
   const exact = idAt(storage, names, [uuid, aliasKey(name)]);
-  const anyCase = exact === undefined && !isCaseSensitive ? anyCaseKey(type, name) : undefined;
-  if (anyCase === undefined) return exact;
+  if (exact !== undefined || isCaseSensitive || anyCaseKey(type, name) === undefined) return exact;
   // Older aliases have only the key of their own spelling, which is nearly always in lower case.
   return (
-    idAt(storage, names, [uuid, anyCase]) ??
+    entityIdOfAnyCase(storage, namespace, { uuid }, name) ??
     idAt(storage, names, [uuid, aliasKey(foldedName(name))])
   );
+}
+
+/** Ignores a stale key, which the previous release leaves behind when it deletes, renames or moves an alias. */
+function entityIdOfAnyCase(
+  storage: StorageView,
+  namespace: Uuid,
+  { uuid }: Pick<AliasMount, 'uuid'>,
+  name: string,
+): string | undefined {
+  const key = foldedKey(name);
+  const id = idAt(storage, identityArea(namespace, identityKind.aliasName), [uuid, key]);
+  const entity = id === undefined ? undefined : readEntity(storage, namespace, id);
+  const hasKey = (alias: AliasRecord) => alias.mount.uuid === uuid && foldedKey(alias.name) === key;
+  return entity?.aliases.some(hasKey) ? id : undefined;
 }
 
 /** The alias that belongs to a name at an auth method. An exact spelling takes precedence. */

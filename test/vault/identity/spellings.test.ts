@@ -51,10 +51,35 @@ it('a person whom an administrator has entered in another letter case is found, 
     ...alias,
     name: 'Ben@Shop.example',
   });
-  expect(again.json.data).toEqual(json.data);
+  expect([again.status, again.json.errors[0]]).toEqual([
+    400,
+    expect.stringContaining(json.data.id),
+  ]);
+  expect((await http.ask('POST /v1/identity/entity-alias', alias)).json.data).toEqual(json.data);
   expect(await entityOf('BEN@shop.example')).toBe(json.data.canonical_id);
   await http.ask(`DELETE /v1/identity/entity-alias/id/${json.data.id}`);
   expect(await entityOf('ben@shop.example')).not.toBe(json.data.canonical_id);
+});
+
+it('writing an alias does not take that of a subject in another letter case', async () => {
+  const own = await entityOf('fay@shop.example', 'sub');
+  const other = (await http.ask('POST /v1/identity/entity', {})).json.data.id;
+  const alias = { name: 'Fay@shop.example', mount_accessor: mount.accessor, canonical_id: other };
+  expect((await http.ask('POST /v1/identity/entity-alias', alias)).status).toBe(400);
+  expect(await entityOf('fay@shop.example', 'sub')).toBe(own);
+});
+
+it.each([
+  ['deleted', 'no entity'],
+  ['renamed', undefined],
+])('a key of an alias that the previous release has %s is replaced', async (change, id) => {
+  const stale = { id: id ?? (await entityOf('gil@shop.example')), alias: 'previous' };
+  const path = [mount.uuid.replaceAll('-', ''), foldedKey(`${change}@shop.example`)];
+  const names = identityArea(ROOT_NAMESPACE, identityKind.aliasName);
+  await changeStored(http.vault, (storage) => storage.put(names, path, encodeRecord(stale)));
+  const own = await entityOf(`${change}@Shop.example`);
+  expect(own).not.toBeOneOf([stale.id, undefined]);
+  expect(await entityOf(`${change}@SHOP.example`)).toBe(own);
 });
 
 /** Stores an alias like earlier releases, in which its case mattered. */

@@ -18,6 +18,7 @@ import {
   isBlocked,
 } from '../../identity/identity-records.ts';
 import { mayBeShared } from '../../identity/misread-alias.ts';
+import { isAddress } from '../../identity/names.ts';
 import type { MessageOf } from '../../plugin/messages/message.ts';
 import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
 import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
@@ -138,8 +139,9 @@ async function idOfName(c: ReadContext, request: AliasChange) {
   if (mountAccessor === '' || input === '') return undefined;
   const mount = await mountOfAccessor(c.storage, c.namespace, mountAccessor);
   const name = aliasName(c, mount, input);
-  const holder =
-    name === '' ? undefined : entityIdOfAlias(c.storage, c.namespace.uuid, mount, name);
+  if (name === '') return undefined;
+  const isCaseSensitive = isAddress(mount.type, name);
+  const holder = entityIdOfAlias(c.storage, c.namespace.uuid, mount, name, { isCaseSensitive });
   return holder && named(c, holder, mount, name)?.alias.id;
 }
 
@@ -162,6 +164,11 @@ async function putAlias(c: WriteContext, input: AliasChange) {
   if (byId !== undefined && byName !== undefined && byName.alias.id !== byId.alias.id)
     throw invalid('alias with combination of mount accessor and name already exists');
   const before = byId ?? byName;
+  // Case counts in `sub`, and an alias doesn't record its claim, so this one may be another person's.
+  if (byId === undefined && byName && byName.alias.name !== name && isAddress(mount.type, name))
+    throw invalid(
+      `alias ${byName.alias.id} has this name in another letter case: if it is the same person's, write it by its id`,
+    );
   const entity = ownerOf(c, request.canonicalId, before);
   // Two names in one auth method would be two people.
   const others = entity.aliases.filter(({ id }) => id !== before?.alias.id);
