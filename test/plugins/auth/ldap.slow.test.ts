@@ -534,6 +534,15 @@ describe.skipIf(!hasDirectory)('a login with a directory', () => {
     });
     await configure({ groupdn: dn });
     expect((await login('ana', 'right')).json.auth.policies).toContain('admins');
+    // Anonymous clients don't see that two people have the same name.
+    for (const uid of ['twin1', 'twin2']) {
+      await person(uid, 'right');
+      await write(`uid=${uid},${people()}`, 'cn', 'twin');
+    }
+    await configure({ userattr: 'cn', userfilter: '(uid={{.Username}})' });
+    expect((await login('ana', 'right')).status).toBe(200);
+    expect((await login('twin1', 'right')).status).toBe(400);
+    await configure({ userattr: 'uid', userfilter: '' });
     await configure({ anonymous_group_search: false, groupdn: `ou=groups,${directory.base}` });
   });
 

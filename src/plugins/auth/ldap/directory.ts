@@ -165,9 +165,7 @@ async function found(
     });
     entry = one(principals.length === 0 ? await search() : principals);
   }
-  // Without a name and a password, the connection becomes anonymous (RFC 4513 5.1.1).
-  if (config.anonymousGroupSearch) await client.bind('', '');
-  else if (config.binddn !== '' && password !== undefined)
+  if (config.binddn !== '' && password !== undefined)
     await client.bind(config.binddn, config.bindpass);
   const [known] = textsOf(entry, userattr);
   const spelled = config.usernameAsAlias ? nameTyped(config, entry, username) : known;
@@ -177,6 +175,8 @@ async function found(
   // The directory has just found only one person by the typed name.
   if (!config.usernameAsAlias && name !== username)
     await requireUnique(client, config, entry, name);
+  // Without a name and a password, the connection becomes anonymous (RFC 4513 5.1.1), and may no longer see people.
+  if (config.anonymousGroupSearch) await client.bind('', '');
   return {
     dn: entry.dn,
     name,
