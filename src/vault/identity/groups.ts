@@ -81,6 +81,19 @@ export function groupIdOfAlias(
   return idAt(storage, area, [mount, groupAliasKey(name)]);
 }
 
+/** The group that a login joins. Spaces around the name count, because others may be able to create " ops". */
+export function groupIdOfLogin(
+  storage: StorageView,
+  namespace: Uuid,
+  mount: string,
+  name: string,
+): string | undefined {
+  const id = groupIdOfAlias(storage, namespace, mount, name);
+  const alias = id === undefined ? undefined : readGroup(storage, namespace, id)?.alias;
+  const spelling = (text: string) => text.normalize('NFC').toLowerCase();
+  return alias !== undefined && spelling(alias.name) === spelling(name) ? id : undefined;
+}
+
 export function groupIdOfAliasId(
   storage: StorageView,
   namespace: Uuid,

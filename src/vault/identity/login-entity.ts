@@ -16,7 +16,7 @@ import {
   putEntity,
   readEntity,
 } from './entities.ts';
-import { groupIdOfAlias, readGroup, withMemberships } from './groups.ts';
+import { groupIdOfLogin, readGroup, withMemberships } from './groups.ts';
 import {
   type AliasMount,
   type AliasRecord,
@@ -55,9 +55,7 @@ export function entityOfLogin(
   if (subjectName(alias.name) === undefined || alias.name.length > ALIAS_NAME_CHARS_MAX)
     throw wrongCredentials('The auth method provides no name for an entity');
   const id = entityIdOfAlias(storage, namespace, mount, alias.name, alias);
-  const indexed = id === undefined ? undefined : readEntity(storage, namespace, id);
-  // An earlier release leaves a key that it doesn't know in the index when it deletes an alias.
-  const known = indexed?.aliases.some((one) => one.mount.uuid === mount.uuid) ? indexed : undefined;
+  const known = id === undefined ? undefined : readEntity(storage, namespace, id);
   if (known?.disabled === true) throw wrongCredentials(`Its entity ${known.id} is disabled`);
   if (known !== undefined && isStoppedAgent(known))
     throw wrongCredentials(
@@ -165,7 +163,7 @@ function withGroupsOf(
     );
   const wanted = new Map<string, string>();
   for (const name of named) {
-    const group = groupIdOfAlias(storage, namespace, mount.uuid, name);
+    const group = groupIdOfLogin(storage, namespace, mount.uuid, name);
     if (group !== undefined) wanted.set(group, groupAliasKey(name));
   }
   const followed = entity.groups.filter((group) => group.mount === mount.uuid);

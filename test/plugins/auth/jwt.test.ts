@@ -68,7 +68,34 @@ describe('a login by a signed token', () => {
       metadata: { role: 'mapped', mail: 'a@b', org: '7' },
     });
     const { data } = (await http.ask(`GET /v1/identity/entity/id/${json.auth.entity_id}`)).json;
-    expect(data.aliases[0].metadata).toEqual(json.auth.metadata);
+    expect(data.aliases[0].metadata).toEqual({ mail: 'a@b', org: '7' });
+  });
+
+  it("shows policies the role of their own token, whatever the person's later logins use", async () => {
+    const { accessor } = (await http.ask('GET /v1/sys/auth/jwt')).json.data;
+    const path = `stages/{{identity.entity.aliases.${accessor}.metadata.role}}`;
+    const policy = `path "${path}" { capabilities = ["read"] }`;
+    await http.ask('POST /v1/sys/policies/acl/stage', { policy });
+    for (const name of ['dev', 'prod']) await role(name, { token_policies: 'stage' });
+    const token = (await login(await provider.sign(good), 'dev')).json.auth.client_token;
+    await login(await provider.sign(good), 'prod');
+    const paths = ['stages/dev', 'stages/prod'];
+    const own = { 'x-vault-token': token };
+    const { json } = await http.ask('POST /v1/sys/capabilities-self', { paths }, own);
+    expect(paths.map((one) => json.data[one])).toEqual([['read'], ['deny']]);
+  });
+
+  it('joins a group in any letter case, but not with spaces around its name', async () => {
+    const { accessor } = (await http.ask('GET /v1/sys/auth/jwt')).json.data;
+    const group = { type: 'external', policies: 'audit' };
+    const { id } = (await http.ask('POST /v1/identity/group', group)).json.data;
+    const alias = { name: 'audit', mount_accessor: accessor, canonical_id: id };
+    await http.ask('POST /v1/identity/group-alias', alias);
+    await role('spaces', { groups_claim: 'groups' });
+    for (const name of ['audit', ' audit', 'AUDIT', 'audit\u00a0']) {
+      const { json } = await login(await provider.sign({ ...good, groups: [name] }), 'spaces');
+      expect([name, json.auth.policies.includes('audit')]).toEqual([name, name === name.trim()]);
+    }
   });
 
   it.each<[string, Claims]>([

@@ -32,7 +32,9 @@ export function grantTo(
     meta: { ...person.metadata, role: name },
     displayName: `${mount.type}-${person.name}`,
     subject,
-    alias: { ...person, metadata: { role: name, ...person.metadata } },
+    alias: person,
+    // Logins with several roles share an alias, so only the token has the role.
+    aliasMetadata: { role: person.metadata['role'] ?? name },
     ...(groups === undefined ? {} : { groups }),
   };
 }

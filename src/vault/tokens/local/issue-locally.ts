@@ -1,6 +1,6 @@
 import { aliasEpoch } from '../../identity/alias-epoch.ts';
 import { entityIdOfAlias } from '../../identity/entities.ts';
-import { groupIdOfAlias } from '../../identity/groups.ts';
+import { groupIdOfLogin } from '../../identity/groups.ts';
 import { aliasMountOf } from '../../identity/identity-records.ts';
 import type { TokenGrant } from '../../plugin/logins/token-grant.ts';
 import { type OutageStamp, type TokenRecord, unstored } from '../../records/token-record.ts';
@@ -51,7 +51,7 @@ export function issueLocally(
     if (!(isNew ? issuer.hasRule : outage?.stamp.isListed))
       throw new NeedsLeader('The login creates or changes an entity');
     const known = groups.filter((name) =>
-      groupIdOfAlias(scratch, namespace.uuid, mount.uuid, name),
+      groupIdOfLogin(scratch, namespace.uuid, mount.uuid, name),
     );
     const epoch = aliasEpoch(scratch, namespace.uuid, { mount, name: alias.name });
     record = { ...record, carried: { alias, groups: known, ...(isNew ? { epoch } : {}) } };

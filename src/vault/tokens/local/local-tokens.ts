@@ -5,7 +5,7 @@ import { activePerson } from '../../identity/active-person.ts';
 import { storeCarried } from '../../identity/carried-identity.ts';
 import { readEntity } from '../../identity/entities.ts';
 import { wantedFactors } from '../../identity/factors/waiting-login.ts';
-import { groupIdOfAlias } from '../../identity/groups.ts';
+import { groupIdOfLogin } from '../../identity/groups.ts';
 import { aliasMountOf } from '../../identity/identity-records.ts';
 import { type LoginScope, learnOfRenewal } from '../../identity/login-entity.ts';
 import type { MountTable } from '../../mounts/mount-table.ts';
@@ -111,7 +111,7 @@ function withoutLostGroups(
   if (entity === undefined || entity.updatedAtMs <= loginAtMs) return carried;
   const stored = new Set(entity.groups.map(({ group }) => group));
   const groups = carried.groups.filter((name) =>
-    stored.has(groupIdOfAlias(storage, namespace, mount.uuid, name) ?? ''),
+    stored.has(groupIdOfLogin(storage, namespace, mount.uuid, name) ?? ''),
   );
   return { ...carried, groups };
 }
