@@ -167,19 +167,23 @@ const deliberate: readonly Deliberate<Case>[] = [
     vault: 'never logs in',
     ours: 'logs in from addresses that are in both',
     why: 'each login is checked against both lists',
-    matches: ({ label, vaultMessage }) =>
-      label === 'log in' && vaultMessage.startsWith('failed to verify subset relationship'),
+    matches: ({ label, about, vaultMessage }) =>
+      label === 'log in' &&
+      vaultMessage.startsWith('failed to verify subset relationship') &&
+      ['0.0.0.0/0', '127.0.0.0/8', `127.${about.network}.`].some((one) =>
+        about.networks.includes(one),
+      ),
   },
   {
     request: 'Spaces around a custom role id or secret id',
     vault: 'stores them, so no login matches',
     ours: 'refuses the role id, and trims the secret id',
     why: 'a login trims both',
-    matches: ({ direction, message, about, label, input }) =>
+    matches: ({ direction, message, vaultMessage, about, label, input }) =>
       (direction === 'we refuse' &&
         message.startsWith('invalid role_id') &&
         about.role_id === ' shop') ||
-      (label === 'log in' && direction === 'we allow' && about.isPadded) ||
+      (vaultMessage === 'invalid role or secret ID' && about.isPadded) ||
       (message.includes('already registered') && JSON.stringify(input).includes('" marked')) ||
       (label === 'stored secret id' && about.isPadded),
   },
@@ -298,7 +302,7 @@ async function play({ role, roleId: firstId, steps }: Case, side: Side): Promise
         };
         const options = {
           from: mount.addressIn(step.network),
-          about: { ...step, ...stateOf(secret) },
+          about: { ...step, ...stateOf(secret), networks: String(secret.cidr_list) },
         };
         if (!(await mount.login('login', body, options))) secret.wasRefused = true;
         break;

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isLike } from '../../../../src/lib/index.ts';
 import { hasTwin, ofAllLogins } from '../../logins/deliberate.ts';
 import type { Deliberate, Difference } from '../../search/index.ts';
 import type { Case, Login } from './index.ts';
@@ -24,6 +25,10 @@ const patterns = ({ roles, renewal }: Case, ...fields: readonly string[]) =>
     .map(String)
     .join();
 
+/** Whether one of these patterns matches a name. */
+const isAllowed = (name: string, allowed: string) =>
+  allowed.split(/,(?! )/).some((pattern) => isLike(pattern, name));
+
 const beginsAtLeaf = ({ client: { subject } }: Login) =>
   subject[0]?.[0]?.[0] === 'CN' && subject[1]?.[0]?.[1] === 'Users';
 
@@ -37,8 +42,10 @@ export const deliberate: readonly Deliberate<Case>[] = [
     vault: 'refuses it',
     ours: 'names the entity by its only URI, or issues a token without an entity',
     why: 'the role has accepted the certificate, and it shares no entity',
-    matches: ({ direction, vaultMessage }) =>
-      direction === 'we allow' && vaultMessage === 'missing name in alias',
+    matches: ({ direction, vaultMessage, about }) =>
+      direction === 'we allow' &&
+      vaultMessage === 'missing name in alias' &&
+      commonNames(about).length === 0,
   },
   {
     request: 'A certificate for `CN=ana, CN=Users, DC=corp`, in this order',
@@ -47,10 +54,14 @@ export const deliberate: readonly Deliberate<Case>[] = [
     why: 'the people of one container must not share an entity',
     matches: (one) =>
       (one.vault === 'Users' && beginsAtLeaf(one.about)) ||
-      judged(
-        (login, input) =>
-          beginsAtLeaf(login) && patterns(input, 'allowed_names', 'allowed_common_names') !== '',
-      )(one),
+      judged((login, input) => {
+        const allowed = patterns(input, 'allowed_names', 'allowed_common_names');
+        const [own = ''] = commonNames(login);
+        const isOwnAllowed = isAllowed(own.toLowerCase(), allowed.toLowerCase());
+        return (
+          beginsAtLeaf(login) && allowed !== '' && (one.direction !== 'we allow' || isOwnAllowed)
+        );
+      })(one),
   },
   {
     request: 'A certificate whose common name is a SPIFFE ID other than its URIs',
@@ -123,6 +134,7 @@ export const deliberate: readonly Deliberate<Case>[] = [
     why: 'the common name selects the entity, so the CA must be allowed to vouch for it',
     matches: (one) =>
       (one.vaultMessage.includes('URI with empty host') &&
+        String(one.about.client?.names).includes('uri:urn:') &&
         !JSON.stringify(one.input.authorities).includes('"uri:')) ||
       judged(
         (login, { authorities }) =>
@@ -138,9 +150,13 @@ export const deliberate: readonly Deliberate<Case>[] = [
     why: 'host names have no case (RFC 5280 7.2), and a URI names an entity as it is written',
     matches: judged(({ client: { names = [] } }, input) => {
       const differs = (form: string, ...fields: readonly string[]) => {
-        const own = names.filter((name) => name.startsWith(form)).join();
+        const own = names.filter((name) => name.startsWith(form)).map((name) => name.slice(4));
         const allowed = patterns(input, ...fields);
-        return own !== '' && allowed !== '' && /WEB|Shop|USER|SPIFFE/.test(`${own}${allowed}`);
+        return own.some(
+          (name) =>
+            /WEB|Shop|USER|SPIFFE/.test(`${name}${allowed}`) &&
+            isAllowed(name.toLowerCase(), allowed.toLowerCase()),
+        );
       };
       return (
         differs('dns', 'allowed_names', 'allowed_dns_sans') || differs('uri', 'allowed_uri_sans')

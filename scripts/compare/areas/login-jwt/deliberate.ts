@@ -11,8 +11,13 @@ const allows = ({ direction, vaultMessage }: Difference, refusal: RegExp) =>
   direction === 'we allow' && refusal.test(vaultMessage);
 const refusesLogin = ({ direction, label }: Difference) =>
   direction === 'we refuse' && label === 'log in';
-const leewayOf = ({ role }: Case, name: string) =>
-  ![undefined, 0, -1].includes(role[name] as number);
+const LEEWAY_SECONDS: Record<string, number> = { '-1': 0, 30: 30, '2m': 120, 300: 300 };
+
+/** Whether the role sets this leeway, and a time is off by no more than that and the clock's skew. */
+function isInLeeway({ role }: Case, name: string, offset: number): boolean {
+  const leeway = LEEWAY_SECONDS[String(role[name])] ?? 0;
+  return leeway > 0 && offset <= leeway + (LEEWAY_SECONDS[String(role['clock_skew_leeway'])] ?? 60);
+}
 
 const namesIn = ({ logins }: Case) =>
   logins.flatMap(({ token: { claims } }) => [claims['sub'], claims['a~b']]);
@@ -40,8 +45,10 @@ export const deliberate: readonly Deliberate<Case>[] = [
       (allows(one, /could not be converted to string/) &&
         one.about.alias === textOf(one.about.claims.org.id)) ||
       (allows(one, /does not match any associated/) && isBoundAsText(one, one.input)) ||
-      allows(one, /^value \d+ in groups claim|claim is not a string|expected a string/) ||
-      (allows(one, /./) && one.about.claims?.aud === 7),
+      (allows(one, /^value \d+ in groups claim/) && String(one.about.claims.groups) === '7') ||
+      (allows(one, /claim is not a string|expected a string/) &&
+        ![one.about.claims.org.id, one.about.claims.groups].flat().every(isText)) ||
+      (allows(one, /audience/i) && one.about.claims?.aud === 7),
   },
   {
     request: 'JWT subjects that differ only in letter case',
@@ -56,12 +63,12 @@ export const deliberate: readonly Deliberate<Case>[] = [
           [about.claims.sub, about.claims.org.id].some((name) => hasTwin(name, namesIn(input))),
   },
   {
-    request: 'A group in a JWT with spaces around its name',
-    vault: 'is another group',
-    ours: 'is the same, as in another letter case',
-    why: "a space in the issuer's mapping must not lose a `deny`",
-    matches: ({ at, ours, about }) =>
-      at === 'groups' && String(about.claims.groups) === ' ops' && String(ours) === 'ops',
+    request: 'The `role` of a JWT login in the metadata of its alias',
+    vault: 'is that of the latest login',
+    ours: 'is seen only by the policies of its own service tokens',
+    why: "a login with one role must not change the rights of another role's tokens",
+    matches: ({ label, at, ours }) =>
+      label === 'entity' && at === 'metadata.role' && ours === undefined,
   },
   {
     request: 'A name of a claim that begins with `/`',
@@ -82,11 +89,13 @@ export const deliberate: readonly Deliberate<Case>[] = [
     vault: 'only stand in for a missing `exp` or `nbf`',
     ours: 'also extend these times, and a missing start is not derived from `exp`',
     why: 'the role asks for that time, and by default only `clock_skew_leeway` applies',
-    matches: (one) =>
-      (allows(one, /token is expired/) && leewayOf(one.input, 'expiration_leeway')) ||
-      (allows(one, /not yet valid|issued in the future/) &&
-        (leewayOf(one.input, 'not_before_leeway') ||
-          (one.about.times.nbf ?? one.about.times.iat) === undefined)),
+    matches(one) {
+      if (!allows(one, /token is expired|not yet valid|issued in the future/)) return false;
+      const { exp, nbf, iat } = one.about.times;
+      if (allows(one, /expired/)) return isInLeeway(one.input, 'expiration_leeway', -exp);
+      const start = Math.max(nbf ?? 0, iat ?? 0);
+      return (nbf ?? iat) === undefined || isInLeeway(one.input, 'not_before_leeway', start);
+    },
   },
   {
     request: '`claim_mappings` to `role` or to an unusual name, or of other values than texts',

@@ -1,10 +1,40 @@
 import { folded, ofAllLogins } from '../../logins/deliberate.ts';
 import type { Deliberate, Difference } from '../../search/index.ts';
+import { type Group, mappedNames } from './entries.ts';
 import type { Case } from './index.ts';
+
+type Found = Difference & { readonly input: Case };
 
 const isGrant = ({ at }: Difference) => at === 'policies' || at === 'groups';
 const onlyIn = (names: readonly string[], others: readonly string[]) =>
   names.filter((name) => !others.includes(name));
+
+const isCaseSensitive = ({ config }: Case) => String(config['case_sensitive_names']) === 'true';
+const isOdd = ({ name, namedBy }: Group, { groupsBy }: Case) =>
+  name.startsWith('cn=') || (namedBy === 'ou' && /^(?:dn|absent|memberOf)/.test(groupsBy));
+const isRespelled = ({ about }: Difference) =>
+  about.typed !== about.name || JSON.stringify(about).includes('İ');
+/** Vault refuses a renewal if it would now find other policies. */
+const isOtherRenewal = ({ label, direction, vaultMessage }: Difference) =>
+  label === 'renew' && (direction === 'we refuse' || /policies have changed/.test(vaultMessage));
+
+/** Whether all that only we grant is the person's own, and Vault misses it for one of the reasons below. */
+function grantsOnlyOwn(one: Found): boolean {
+  const { about, input } = one;
+  const isSearchedByName =
+    isRespelled(one) && !['member', 'memberOf by DN'].includes(input.groupsBy);
+  const isMappedOtherwise = isCaseSensitive(input) && input.mapped !== 'exact';
+  const isUserMissed = isRespelled(one) || isCaseSensitive(input);
+  const groups = (about.groups as Group[]).filter(
+    (group) => isOdd(group, input) || isSearchedByName || isMappedOtherwise,
+  );
+  const names = groups.flatMap(({ name, formerName }) => [name, formerName]);
+  if (groups.some(({ name }) => name === input.groups[0]?.name)) names.push('1000');
+  if (isUserMissed && about.person === 0) names.push('local');
+  const policies = names.map((name) => `group-${mappedNames(input.groups).indexOf(name)}`);
+  if (isUserMissed) policies.push(`person-${about.person}`);
+  return onlyIn(onlyIn(one.ours, one.vault), one.at === 'groups' ? names : policies).length === 0;
+}
 
 export const deliberate: readonly Deliberate<Case>[] = [
   ...ofAllLogins,
@@ -16,11 +46,16 @@ export const deliberate: readonly Deliberate<Case>[] = [
     matches(one) {
       const { at, ours, vault, about, direction } = one;
       const isOtherName = about.typed?.toLowerCase() !== about.name?.toLowerCase();
-      if (direction === 'we allow' && one.label === 'log in') return about.typed?.endsWith(' ');
+      if (direction === 'we allow' && one.label === 'log in')
+        return about.isRightPassword && about.typed.endsWith(' ');
       if (/^metadata\.(?:raw|effective)Username$/.test(at)) return true;
-      const isRespelled = about.typed !== about.name || JSON.stringify(about).includes('İ');
-      if (isGrant(one)) return isOtherName || (isRespelled && onlyIn(vault, ours).length === 0);
-      if (one.label === 'renew') return isOtherName || (isRespelled && direction === 'we refuse');
+      if (isGrant(one))
+        return (
+          grantsOnlyOwn(one) &&
+          (isOtherName || (isRespelled(one) && onlyIn(vault, ours).length === 0))
+        );
+      if (one.label === 'renew')
+        return isOtherName ? isOtherRenewal(one) : isRespelled(one) && direction === 'we refuse';
       const names = [about.typed, about.typed?.trim(), about.name].map(folded);
       return (
         ['alias', 'metadata.name', 'metadata.username', 'displayName'].includes(at) &&
@@ -34,8 +69,8 @@ export const deliberate: readonly Deliberate<Case>[] = [
     ours: 'apply in any letter case',
     why: 'directories compare these names without case, so a `deny` holds for each spelling',
     matches: (one) =>
-      String(one.input.config['case_sensitive_names']) === 'true' &&
-      ((isGrant(one) && onlyIn(one.vault, one.ours).length === 0) ||
+      isCaseSensitive(one.input) &&
+      ((isGrant(one) && grantsOnlyOwn(one) && onlyIn(one.vault, one.ours).length === 0) ||
         (one.label === 'renew' && one.direction === 'we refuse')),
   },
   {
@@ -44,11 +79,7 @@ export const deliberate: readonly Deliberate<Case>[] = [
     ours: "is the value in its entry's own name",
     why: 'a group called `cn=admins` must not get the policies of `admins`',
     matches: (one) =>
-      (isGrant(one) || one.label === 'renew') &&
-      one.about.groups.some(
-        ({ name, namedBy }: Case['groups'][number]) =>
-          name.startsWith('cn=') ||
-          (namedBy === 'ou' && /^(?:dn|absent|memberOf)/.test(one.input.groupsBy)),
-      ),
+      (isGrant(one) ? grantsOnlyOwn(one) : isOtherRenewal(one)) &&
+      one.about.groups.some((group: Group) => isOdd(group, one.input)),
   },
 ];

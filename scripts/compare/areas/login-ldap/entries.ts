@@ -56,6 +56,11 @@ export const groups = fc.uniqueArray(
   { minLength: 1, maxLength: 3, selector: ({ name }) => name },
 );
 
+/** The names that have a mapping. Each grants the policy `group-INDEX`. */
+export const mappedNames = (groups: readonly Group[]): readonly string[] => [
+  ...new Set([...groups.map(({ name }) => name), 'ops', 'former', 'local', '1000']),
+];
+
 /** The entries of one case on one side. */
 export class Entries {
   readonly #admin: Client;

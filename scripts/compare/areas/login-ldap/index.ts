@@ -10,7 +10,7 @@ import {
 } from '../../logins/login-mount.ts';
 import { type Body, defineArea, marked, type Side } from '../../search/index.ts';
 import { deliberate } from './deliberate.ts';
-import { Entries, type Group, groups, type Person, people } from './entries.ts';
+import { Entries, type Group, groups, mappedNames, type Person, people } from './entries.ts';
 
 type Spelling = keyof typeof spellings;
 
@@ -180,7 +180,7 @@ async function addMappings(input: Case, side: Side, mount: LoginMount): Promise<
     return side.ask('map', 'POST', path, body, { about: name });
   };
   const own = input.groups.map(({ name }) => name);
-  const names = [...new Set([...own, 'ops', 'former', 'local', '1000'])];
+  const names = mappedNames(input.groups);
   for (const [at, name] of names.entries()) await map('groups', name, { policies: `group-${at}` });
   for (const [at, { name }] of input.people.entries())
     await map('users', name, { policies: `person-${at}`, groups: at === 0 ? 'Local' : '' });
@@ -188,8 +188,9 @@ async function addMappings(input: Case, side: Side, mount: LoginMount): Promise<
 }
 
 /** What a login types, and the person's name and groups in the directory. */
-function personOf({ people, groups, config }: Case, { person, by, spelling }: Login) {
-  const at = person % people.length;
+function personOf({ people, groups, config }: Case, { person, by, spelling, password }: Login) {
+  const renamed = people.findIndex(({ formerName }) => formerName !== '');
+  const at = by === 'former' && renamed >= 0 ? renamed : person % people.length;
   const { name = '', groups: indexes = [] } = people[at] ?? {};
   const mail = `Person${at}@Shop.example`;
   const own = { cn: `${name} Smith`, mail }[String(config['userattr'])] ?? name;
@@ -198,6 +199,8 @@ function personOf({ people, groups, config }: Case, { person, by, spelling }: Lo
   return {
     typed: spellings[spelling](typed),
     name: own,
+    person: at,
+    isRightPassword: password === PASSWORD,
     groups: indexes.flatMap((at) => groups[at] ?? []),
   };
 }
