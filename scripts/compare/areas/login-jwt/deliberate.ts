@@ -19,6 +19,10 @@ function isInLeeway({ role }: Case, name: string, offset: number): boolean {
   return leeway > 0 && offset <= leeway + (LEEWAY_SECONDS[String(role['clock_skew_leeway'])] ?? 60);
 }
 
+/** The claims of a login, or those that a written role binds. */
+const valuesIn = ({ about: { claims, bound_claims = {} } }: Difference) =>
+  claims ? [claims.org.id, claims.groups] : Object.values(bound_claims);
+
 const namesIn = ({ logins }: Case) =>
   logins.flatMap(({ token: { claims } }) => [claims['sub'], claims['a~b']]);
 
@@ -47,7 +51,7 @@ export const deliberate: readonly Deliberate<Case>[] = [
       (allows(one, /does not match any associated/) && isBoundAsText(one, one.input)) ||
       (allows(one, /^value \d+ in groups claim/) && String(one.about.claims.groups) === '7') ||
       (allows(one, /claim is not a string|expected a string/) &&
-        ![one.about.claims.org.id, one.about.claims.groups].flat().every(isText)) ||
+        !valuesIn(one).flat().every(isText)) ||
       (allows(one, /audience/i) && one.about.claims?.aud === 7),
   },
   {
