@@ -1,6 +1,6 @@
 import type { Deliberate } from '../../search/index.ts';
 import { inOrder, USERS } from './addresses.ts';
-import type { Case } from './index.ts';
+import type { Case } from './play.ts';
 
 const valuesOf = ({ address }: Case, name: string) =>
   inOrder(address.parameters, address)

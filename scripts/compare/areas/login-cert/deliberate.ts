@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isLike } from '../../../../src/lib/index.ts';
 import { hasTwin, ofAllLogins } from '../../logins/deliberate.ts';
 import type { Deliberate, Difference } from '../../search/index.ts';
-import type { Case, Login } from './index.ts';
+import type { Case, Login } from './play.ts';
 
 type Found = Difference & { readonly input: Case };
 

@@ -1,7 +1,7 @@
 import { isLike } from '../../../../src/lib/index.ts';
 import { hasTwin, ofAllLogins } from '../../logins/deliberate.ts';
 import type { Deliberate, Difference } from '../../search/index.ts';
-import type { Case } from './index.ts';
+import type { Case } from './play.ts';
 
 /** The text of a value, as it stands in the JSON that was sent. */
 const textOf = (value: unknown) => String(value).replace(/^#(7)\.0$|^#/, '$1');

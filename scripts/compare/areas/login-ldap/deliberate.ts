@@ -1,7 +1,7 @@
 import { folded, ofAllLogins } from '../../logins/deliberate.ts';
 import type { Deliberate, Difference } from '../../search/index.ts';
 import { type Group, mappedNames } from './entries.ts';
-import type { Case } from './index.ts';
+import type { Case } from './play.ts';
 
 type Found = Difference & { readonly input: Case };
 

@@ -95,6 +95,7 @@ describe("a role's constraint", () => {
     for (const command of ['/bin/true', ''])
       expect((await sign({ 'force-command': command })).status).toBe(400);
     await role('open', { ...fields, allowed_critical_options: 'force-command' });
+    expect(await shown({ 'force-command': '' })).toContain('force-command');
     expect(await shown({ 'force-command': '/bin/true' })).toContain('force-command /bin/true');
   });
 
