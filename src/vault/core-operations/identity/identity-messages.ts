@@ -170,6 +170,7 @@ const listed = message('IdentityListItem', {
   canonicalId: { type: 'string', about: 'For an alias: the entity or group that it belongs to' },
   parentGroups: { type: 'uint32', about: 'For a group: the number of groups that contain it' },
   mayBeShared: {
+    since: '0.5.0',
     type: 'bool',
     about: 'For an alias: an earlier release may have given it to several people',
   },

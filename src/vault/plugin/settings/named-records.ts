@@ -133,7 +133,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     const response: MessageSpec = answers?.put ?? {
       revision,
       ...options.responseFields,
-      ...(warningsFor && { warnings }),
+      ...(warningsFor && { warnings: options.responseFields?.['warnings'] ?? warnings }),
     };
     return defineOperation({
       ...this.putFace(options),

@@ -117,7 +117,8 @@ it('with auto rebuild, a delta list has the revocations that the complete one la
   const leaf = await issue();
   await pki.data('POST pki/revoke', { serial_number: leaf.serial_number });
   pki.vault.clock.advance(16 * 60_000);
-  await pki.until(async () => (await pki.ask('GET pki/crl/delta')).status === 200);
+  const pem = async (path: string) => (await pki.ask(`GET pki/${path}/pem`)).text;
+  await pki.until(async () => (await pem('crl/delta')) !== (await pem('crl')));
   expect(await listed('pki/crl/delta/pem')).toEqual([plain(leaf)]);
   expect(await listed()).toEqual([]);
   await pki.data('GET pki/crl/rotate');

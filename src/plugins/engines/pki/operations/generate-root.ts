@@ -54,6 +54,7 @@ export const generateRoot: Operation = defineOperation({
     exported,
     issuerName: issuerFields.issuerName,
     isNext: {
+      since: '0.5.0',
       type: 'bool',
       httpName: [],
       about: 'Without issuerName, name it "next" if that name is free',

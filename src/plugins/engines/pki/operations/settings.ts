@@ -3,6 +3,7 @@ import { withoutEmptyTexts } from '../empty-texts.ts';
 import { refused } from '../errors.ts';
 import { findIssuer } from '../issuers.ts';
 import { requireKey } from '../keys.ts';
+import { warnings } from '../messages.ts';
 import {
   describeIssuers,
   issuersConfig,
@@ -49,6 +50,10 @@ export const settingOperations: readonly Operation[] = [
   issuersConfig.show('Shows the default issuer'),
   issuersConfig.put({
     ...issuersConfig.echo,
+    responseFields: {
+      ...issuersConfig.echo.responseFields,
+      warnings: { ...warnings, since: '0.5.0' },
+    },
     summary: 'Sets the default issuer',
     http: {
       alsoAt: ['{mount}/root/replace'],
