@@ -94,6 +94,11 @@ export const BREAKS: readonly Break[] = [
   },
   {
     after: '3dad9d2c0',
+    step: '`root/replace` without `default` switches to the issuer `next`',
+    what: /^POST authority\/root\/replace \{\} as root: status was 200, is 400$/,
+  },
+  {
+    after: '3dad9d2c0',
     step: "An issuer without a key has no CRL, and doesn't become the default",
     what: /[cC]rl.*\blacks_?[kK]ey\b|\blacks_?[kK]ey\b.*Crl/,
   },
