@@ -18,7 +18,7 @@ export interface Reply {
 interface VerdictOptions {
   /** Nothing later in the case depends on this request, so the comparison continues if the verdicts differ. */
   readonly isProbe?: boolean;
-  /** What deliberate differences see of the request; by default its body. */
+  /** The request's data for the matchers of deliberate differences. The default is its body. */
   readonly about?: unknown;
 }
 

@@ -1,4 +1,4 @@
-/** PostgreSQL's connection strings: which are accepted, where and as whom they create logins, and what a read reveals. */
+/** Compares PostgreSQL connection strings: whether they are accepted, their database and user, and their redaction. */
 import fc from 'fast-check';
 import { freePort } from '../../../../test/harness/free-port.ts';
 import { serverIdentity } from '../../../../test/harness/servers/own-server.ts';

@@ -11,7 +11,7 @@ interface Limits {
 }
 
 export interface Case {
-  /** `*` stands for the case's id. */
+  /** Each `*` is replaced by the id of the case. */
   readonly path: string;
   /** Of one policy each. */
   readonly limits: readonly Limits[];

@@ -6,7 +6,7 @@ interface InMount {
   readonly mount: MountRef;
 }
 
-/** What logins ask an engine that revokes certificates. A chain is in DER. */
+/** The hooks with which logins check an engine's revocations. Certificates are in DER. */
 export interface Revocations {
   /** Whether the mount has revoked a certificate of the chain. */
   hasRevoked(at: InMount, chain: readonly Uint8Array[]): Promise<boolean>;
